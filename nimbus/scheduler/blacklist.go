@@ -37,11 +37,13 @@ type Blacklist map[string]Record
 
 // Record is the fault history of one supervisor.
 type Record struct {
-	// Seen is when the supervisor was last present, in seconds.
+	// Seen is when the supervisor was last present, in seconds. The record of a supervisor that is not blacklisted is dropped once it has
+	// been absent for longer than BlacklistLimits.Window.
 	Seen int64
-	// Absent is true if the supervisor was missing in the last pass.
+	// Absent is true if the supervisor was missing in the last pass, so that one absence counts as only one fault.
 	Absent bool
-	// Dead lists the supervisor's ports on which the last pass found a dead executor, in ascending order.
+	// Dead lists the supervisor's ports on which the last pass found a dead executor, in ascending order, so that the next pass does not
+	// count the same death as another fault.
 	Dead []int32
 	// Faults lists the times of the supervisor's faults within BlacklistLimits.Window, in ascending order.
 	Faults []int64

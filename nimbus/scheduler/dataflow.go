@@ -14,13 +14,14 @@ import (
 )
 
 // Dataflow describes a topology whose workers exchange executors while they run. All schedulers place it by the same rules
-// (dataflow_arrange.go), and KeepWorkers and KeepPlaced do not apply to it.
+// (dataflow_arrange.go). These rules already keep workers in a rebalance, so callers do not apply KeepWorkers or KeepPlaced to it.
 type Dataflow struct {
 	// Workers is the number of workers of all replicas together.
 	Workers int
 	// Stages holds the stage and the replica to which each executor belongs.
 	Stages map[Executor]Stage
-	// Hosts maps the id of each supervisor in the current assignment to its host, even if the supervisor is now absent.
+	// Hosts maps the id of each supervisor in the current assignment to its host, so that the two replicas stay on different machines even
+	// if a supervisor is now absent.
 	Hosts map[string]string
 }
 
@@ -36,14 +37,16 @@ type flow struct {
 	// stages holds the stage of each executor, at the same index as in topologyPlan.executors.
 	stages   []Stage
 	replicas int
-	// assigned has the slots of each replica in the current assignment, dead or alive.
+	// assigned has the slots of each replica in the current assignment, dead or alive. Their number is how many workers the replica keeps,
+	// and the other replica avoids their machines.
 	assigned [maxReplicas]map[Slot]bool
 	// favored and unfavored list the hosts that the topology's conf asks the resource-aware scheduler to prefer and to avoid.
 	favored, unfavored []string
-	// rebalance is true until the requested rebalance has been carried out.
-	// tried is true once the default scheduler has tried to place the dataflow in this pass.
+	// rebalance is true while a requested rebalance has yet to be carried out.
+	// tried is true once the default scheduler has tried to place the dataflow, which it does only once in a pass.
 	rebalance, tried bool
-	// stuck is true for a replica whose tasks no longer fit on their slots, but were left there because no other slots had room.
+	// stuck is true for a replica whose rebalance has found no room for its tasks, so that they stay on their old slots. The status reports
+	// this.
 	stuck [maxReplicas]bool
 }
 
@@ -92,7 +95,8 @@ func (p *pass) placeDataflow(i int32) {
 	}
 }
 
-// slotUsage is the usageTracker of the default scheduler, which tracks only slots, and no memory or CPU. index identifies the plan.
+// slotUsage checks and records the placements of the plan pass.plans[index] under the default scheduler, which tracks only slots and state
+// layouts, and no memory or CPU.
 type slotUsage struct {
 	*pass
 	index int32
@@ -119,7 +123,8 @@ func (a slotUsage) unassign(k int) {
 	}
 }
 
-// resourceUsage is the usageTracker of the resource-aware scheduler. It checks and records the executors of one job in the ledger.
+// resourceUsage checks and records the placements of one topology's executors under the resource-aware scheduler, which charges their
+// resources in the ledger.
 type resourceUsage struct {
 	ledger *ledger
 	job    *job
@@ -129,8 +134,9 @@ func (a resourceUsage) fits(k int, s slotRef) bool {
 	return a.ledger.fits(a.job, &a.job.items[k], s) && a.isolates(s)
 }
 
-// isolates reports whether a worker on slot s would obey topology.isolate.machines. If the topology does not use the slot's supervisor yet,
-// the topology must be below its limit of machines, and the supervisor must run no other topology.
+// isolates reports whether a worker on slot s would obey topology.isolate.machines, which only the round-robin strategy enforces. If the
+// topology does not use the slot's supervisor yet, the topology must be below its limit of machines, and the supervisor must run no other
+// topology.
 func (a resourceUsage) isolates(s slotRef) bool {
 	l := a.ledger
 	j := a.job
@@ -154,7 +160,7 @@ func (a resourceUsage) unassign(k int)          { a.ledger.unassign(a.job, k) }
 // scheduleDataflow places a dataflow under the resource-aware scheduler. If tasks remain unplaced, it evicts the less important topologies
 // in lower, the last first. It undoes the evictions that do not help to place another replica.
 func (l *ledger) scheduleDataflow(j *job, lower []*job) {
-	j.hopeless = true // This skips repack, which would not keep the replicas apart.
+	j.hopeless = true // Skip the later try with the largest executors first, which would not keep the replicas apart.
 	arrange(l.pass, j.topologyPlan, resourceUsage{l, j})
 	var evicted []*job
 	for _, victim := range slices.Backward(lower) {

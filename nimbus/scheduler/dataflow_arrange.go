@@ -33,10 +33,12 @@ type arranger struct {
 	plan  *topologyPlan
 	flow  *flow
 	usage usageTracker
-	// tasks lists the task indices of each replica. before holds the slot that each task had when arrange began.
+	// tasks lists the tasks of each replica, as indices into the plan's executors. before holds the slot that each task had at the start,
+	// to which a replica returns if not all of its tasks find room.
 	tasks  [maxReplicas][]int
 	before []slotRef
-	// replicaOn maps each slot in use to its replica. counts holds the number of tasks of each stage on each slot.
+	// replicaOn maps each slot in use to the replica whose worker runs there. counts holds the number of tasks of each stage on each slot,
+	// by which each stage is spread evenly over the workers.
 	replicaOn map[slotRef]int
 	counts    map[stageOnSlot]int
 }
@@ -70,7 +72,8 @@ func arrange(p *pass, plan *topologyPlan, usage usageTracker) {
 			grown = a.grow(r) || grown
 		}
 	}
-	// This takes two rounds: if both replicas fail in the first, one replica may fit on the machines that the other has given up.
+	// Place all remaining tasks of each replica, or else undo the replica's changes. Two replicas get two rounds: if both fail in the
+	// first, one may then fit on the machines that the other has given up.
 	for range f.replicas {
 		for r := range f.replicas {
 			if len(a.on(r, none)) > 0 && !a.deal(r) {
@@ -134,8 +137,8 @@ func (a *arranger) on(r int, s slotRef) []int {
 	return slices.DeleteFunc(slices.Clone(a.tasks[r]), func(k int) bool { return a.plan.place[k] != s })
 }
 
-// wanted returns how many workers replica r should have. Except in a rebalance, that is at least its current number, so that a worker that
-// a migration has added is replaced when it fails.
+// wanted returns how many workers replica r should have: its share of the dataflow's workers. Except in a rebalance, the result is at least
+// the replica's current number, so that a worker that a migration has added is replaced when it fails.
 func (f *flow) wanted(r int) int {
 	share := max(1, (f.Workers+f.replicas-1-r)/f.replicas)
 	if f.rebalance {
@@ -151,8 +154,8 @@ func (a *arranger) byLoad(stage Stage) func(x, y slotRef) int {
 	}
 }
 
-// shrink frees the workers with the worst drawbacks until replica r has no more workers than it should. It also unassigns the tasks whose
-// changed resource requests no longer fit on their slots.
+// shrink begins the rebalance of replica r. It frees workers, those on the least suitable slots first, until the replica has no more than
+// its share of the workers. It also unassigns the tasks whose changed resource requests no longer fit on their slots.
 func (a *arranger) shrink(r int) {
 	for workers := a.workers(r); len(workers) > a.flow.wanted(r); workers = a.workers(r) {
 		around := a.surroundings(r)
@@ -189,8 +192,8 @@ func (a *arranger) grow(r int) bool {
 	return a.open(slices.MaxFunc(tasks, func(x, y int) int { return cmp.Compare(crowd(x), crowd(y)) }), false)
 }
 
-// open moves task k to the best free slot on which it fits, and reports whether it found a slot. essential means that the replica cannot
-// run without the new worker; see freeSlots.
+// open starts a new worker by moving task k to the best free slot on which it fits, and reports whether it found a slot. essential means
+// that the replica cannot run without the worker, which may then use a blacklisted supervisor or the other replica's rack.
 func (a *arranger) open(k int, essential bool) bool {
 	return slices.ContainsFunc(a.surroundings(a.flow.stages[k].Replica).freeSlots(essential), func(s slotRef) bool { return a.try(k, s) })
 }
@@ -208,8 +211,8 @@ func (a *arranger) deal(r int) bool {
 	return true
 }
 
-// relocate moves each worker of replica r to a free slot with fewer drawbacks, if all the worker's tasks fit there. An example is a slot on
-// a machine that the replica does not use yet.
+// relocate moves each worker of replica r to a more suitable free slot, if all the worker's tasks fit there. An example is a slot on a
+// machine that the replica does not use yet. Only a rebalance does this.
 func (a *arranger) relocate(r int) {
 	for _, from := range a.workers(r) {
 		around := a.surroundings(r)

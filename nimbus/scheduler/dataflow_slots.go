@@ -13,7 +13,8 @@ import (
 type surroundings struct {
 	*arranger
 	replica int
-	// own counts this replica's workers on each machine. foreign is the set of the machines that the other replica uses.
+	// own counts this replica's workers on each machine, so that new workers go to the least used machines. foreign holds the machines that
+	// the other replica uses or has in the current assignment, on which this replica gets no new worker.
 	own     map[string]int
 	foreign map[string]bool
 	racks   [maxReplicas][]string
@@ -34,13 +35,14 @@ func (a *arranger) surroundings(r int) *surroundings {
 	return u
 }
 
-// drawbacks lists the reasons against putting a worker on a slot, the most important first.
+// drawbacks lists the reasons against putting a dataflow's worker on a slot, the most important first. Slots are ranked by comparing the
+// fields in order.
 type drawbacks struct {
 	// unreliable is true for a supervisor that is blacklisted or absent.
 	unreliable, sharedRack, slow bool
 	// unfavored is true if the topology's conf lists the host as unfavored. notFavored is true unless the conf lists the host as favored.
 	unfavored, notFavored bool
-	// neighbours counts the replica's other workers on the machine.
+	// neighbours counts the other workers of the same replica on the slot's machine. Fewer is better, which spreads the replica.
 	neighbours int
 }
 
@@ -60,7 +62,8 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// drawbacks returns the reasons against slot s, which is free or has a worker of this replica.
+// drawbacks returns the reasons against a worker of this replica on slot s, such as a blacklisted supervisor or a rack shared with the
+// other replica. The slot must be free or have a worker of this replica.
 func (u *surroundings) drawbacks(s slotRef) drawbacks {
 	at := &u.slots[s]
 	if at.node < 0 {
@@ -82,9 +85,10 @@ func (u *surroundings) freeSlots(essential bool) []slotRef {
 	type offer struct {
 		drawbacks
 		slot slotRef
-		// fresh is false if the replica has the slot in the current assignment, so its worker there may still be running.
+		// fresh is false if the replica has the slot in the current assignment, so its worker there may still be running. Among equally
+		// suitable slots, such a slot is preferred.
 		fresh bool
-		// free counts the offered slots on the same supervisor.
+		// free counts the usable free slots on the same supervisor. As the last tie-breaker, the supervisor with more wins.
 		free int
 	}
 	var offers []offer

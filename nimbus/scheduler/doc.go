@@ -11,6 +11,27 @@
 // that hides the slots of dead executors. compat-tests/parity/scheduler compares it with
 // Storm's classes on generated clusters. [ParseKind] refuses all other schedulers.
 //
+// # Terms
+//
+//   - A node is a supervisor. A group is a supervisor, a host, a rack or the whole cluster,
+//     in the tree that the resource-aware scheduler ranks. Its children are the next level.
+//   - A plan is the placement that a pass builds for one topology, or, under the default
+//     scheduler, for one of its engines. "Executor k" is an index into the plan's executors,
+//     and the slot "none" means that an executor is unplaced, or waiting.
+//   - A withheld slot is one on which an executor has died. It is free again in the next pass.
+//   - A layout is a version of the replication protocol. A supervisor can host only keyed
+//     states of its own layout, and layout 0 matches every other.
+//   - Lost state was on a lost supervisor, so the executor's new supervisor must fetch it.
+//     Large states take long to copy, so their executor should run on their primary.
+//   - A replica of a dataflow is one of up to two complete sets of its tasks.
+//   - The ledger is the resource-aware scheduler's account of used and free resources.
+//     A job is a topology in the ledger, and a search is one attempt to place its executors.
+//   - A generic resource is any resource other than memory and CPU, such as a GPU.
+//     A pool is the resources that are guaranteed to one user.
+//
+// A rebalance places a topology from scratch. [KeepWorkers] and [KeepPlaced] then adjust
+// the workers that it has planned, so that as few running workers as possible restart.
+//
 // # One pass
 //
 //  1. Read the input (pass.go). Live executors keep their slots, unless their

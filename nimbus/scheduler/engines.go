@@ -31,8 +31,9 @@ func split(executors []Executor, engines map[Executor]Engine) ([]Engine, [][]Exe
 	return names, groups
 }
 
-// shares divides a topology's workers among its engines in proportion to their executors. Each engine gets at least one worker, even if the
-// sum then exceeds workers, and at most one worker per executor. The result is the same in every pass.
+// shares divides a topology's workers among its engines in proportion to their executors, which groups lists by engine. Each engine gets at
+// least one worker, even if the sum then exceeds workers, and at most one worker per executor. If the topology asks for no workers, all
+// shares are 0.
 func shares(workers int, groups [][]Executor) []int {
 	out := make([]int, len(groups))
 	if workers <= 0 {

@@ -14,9 +14,9 @@ func (plan *topologyPlan) lacking() int {
 	return max(0, min(plan.workers, len(plan.executors))-len(plan.used))
 }
 
-// balance takes the topologies in turn, frees their unevenly filled slots, and places executors. As in Storm,
-// each turn places the executors of all topologies, so a later topology may be complete before its own turn,
-// and then keeps its slots.
+// balance runs Storm's DefaultScheduler. For each plan that lacks a worker or has an unplaced executor, it frees the plan's unevenly filled
+// slots, and then places the unplaced executors of all plans. A later plan may therefore be complete before its own turn, and then keeps
+// its slots.
 func (p *pass) balance() {
 	var turns []int32
 	for i := range p.plans {
@@ -30,7 +30,7 @@ func (p *pass) balance() {
 	}
 }
 
-// placeAll places the executors of all topologies that need work.
+// placeAll gives free slots to the unplaced executors of each plan in turn, and stops when no slot is free.
 func (p *pass) placeAll() {
 	for i := range p.plans {
 		if p.free == 0 {
@@ -89,7 +89,7 @@ func (p *pass) nextSlots(n int) []slotRef {
 			for _, i := range order {
 				nd := &p.nodes[i]
 				if nd.free <= round {
-					break // The nodes are sorted, so no later node has a slot for this round either.
+					break // The nodes are sorted by most free slots, so no later node has one left either.
 				}
 				if nd.slow != slow {
 					continue
@@ -103,7 +103,8 @@ func (p *pass) nextSlots(n int) []slotRef {
 	return out
 }
 
-// freeSlot returns the free slot of node n that follows its first skip free slots, or none if the node has too few.
+// freeSlot returns a free slot of node n, counting from the lowest port: the first if skip is 0, the second if skip is 1, and so on. It
+// returns none if the node has too few.
 func (p *pass) freeSlot(n *node, skip int32) slotRef {
 	for s := n.first; s < n.end; s++ {
 		if !p.assignable(s) {
@@ -142,8 +143,9 @@ func (p *pass) bySpace() []int32 {
 	return p.order
 }
 
-// freeBadSlots frees the slots of plan i that have too many or too few executors for an even split over all slots that the plan can get.
-// Dataflows and topologies with large states keep their slots.
+// freeBadSlots frees the slots of plan i that have too many or too few executors for an even split over all slots that the plan can get, so
+// that their executors are placed again. It leaves alone a plan that is complete and can get no more slots, that only replaces dead workers
+// after migrations or a recovery, that is a dataflow, or whose states are large or differ in layout.
 func (p *pass) freeBadSlots(i int32) {
 	plan := &p.plans[i]
 	if plan.flow != nil || plan.hasLargeStates() {

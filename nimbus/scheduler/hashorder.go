@@ -12,8 +12,9 @@ import (
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
 
-// inHashOrder returns a plan's slots in the order in which Storm iterates over them. The slots are sorted by their bucket in a HashMap with
-// the default load factor. Slots in the same bucket are sorted by the position of their first executor in a HashMap of the executors.
+// inHashOrder returns a plan's slots in the order in which Storm iterates over them, which decides which of several equally filled slots
+// are kept. The slots are sorted by their bucket in a Java HashMap, and within a bucket by the position of their first executor in a
+// HashMap of the executors.
 func (p *pass) inHashOrder(plan *topologyPlan) []slotRef {
 	type entry struct {
 		bucket, rank uint32

@@ -18,46 +18,51 @@ import (
 type Keep int
 
 const (
-	// KeepPorts changes only the ports of the outcome's workers, so every node gets the executors that the scheduler chose for it.
+	// KeepPorts lets KeepWorkers change only the ports of workers, so every node gets the executors that the scheduler chose for it.
 	KeepPorts Keep = iota
-	// KeepLoad changes ports, and also redistributes the executors evenly over the workers. It may leave a worker on its node instead of
-	// the node that the scheduler chose, if its own node has at least as many available slots.
+	// KeepLoad lets KeepWorkers change ports, and also redistribute the executors evenly over the workers. A running worker may stay on its
+	// node instead of the node that the scheduler chose, if its own node has at least as many available slots and the spread stays as even.
 	KeepLoad
-	// KeepSpread is like KeepLoad, but also leaves a worker on a node with fewer available slots, provided that the topology is spread over
-	// the nodes just as evenly.
+	// KeepSpread lets KeepWorkers change ports and redistribute the executors. A running worker may stay on its node instead of the node
+	// that the scheduler chose, even if its own node has fewer available slots, provided that the topology is spread just as evenly.
 	KeepSpread
 )
 
-// keptWorker is a running or a planned worker. The port of a planned worker means nothing until choosePorts has set it.
+// keptWorker is a worker of a rebalanced topology: either one that runs now, or one that is planned to run after the rebalance. The port of
+// a planned worker is chosen last, and means nothing until then.
 type keptWorker struct {
 	slot      Slot
 	executors []Executor // sorted by first task
 }
 
-// keepPass holds the working state of KeepWorkers.
+// keepPass holds the working state of KeepWorkers, which adjusts one topology's rebalance so that few workers restart.
 type keepPass struct {
 	t     *Topology
 	nodes map[string]*keptNode
-	// running holds the live workers that may stay on their slots, ordered by slot.
+	// running holds the topology's live workers that the rebalance could leave in place, because their supervisor is not blacklisted and no
+	// other topology gets their slot. They are ordered by slot.
 	running []keptWorker
-	// busy holds the slots on which a worker runs now, is ending, or ran until it died.
+	// busy holds the slots on which a worker runs now, is ending, or ran until it died. A new worker gets such a slot only if its node has
+	// no other, because it might have to wait for the old worker to stop.
 	busy map[Slot]bool
 }
 
 // keptNode is a supervisor that is not blacklisted, and may therefore get workers of the rebalanced topology.
 type keptNode struct {
 	*Supervisor
-	// ports lists the supervisor's ports that no other topology uses, in ascending order.
+	// ports lists the ports that the rebalanced topology may use on the supervisor, which are those that no other topology gets, in
+	// ascending order.
 	ports []int32
-	// planned counts the workers that the node is to have.
-	// claimed counts the planned workers that a running worker has claimed for itself or its successor.
-	// waiting counts the node's running workers that may still claim a planned worker.
+	// planned counts the topology's workers that the node is to have after the rebalance.
+	// claimed counts how many of them are reserved for a worker that runs here now, or for the worker that replaces it.
+	// waiting counts the running workers here that could stay unchanged but have not had their turn; no other node may take their places.
 	planned, claimed, waiting int
 }
 
-// KeepWorkers returns an outcome for topology i that leaves as many running workers unchanged as keep allows. out must be the result of
-// scheduling in, with topology i marked Rebalance. A worker whose executors change gets a port on which no worker runs, if its node has
-// such a port. The new worker can then start while its predecessor stops, and other workers do not confuse the two.
+// KeepWorkers returns an outcome for the rebalanced topology i that leaves as many running workers unchanged as keep allows. The argument
+// out must be the result of Schedule for the argument in, with topology i marked Rebalance. A worker whose executors change gets a port on
+// which no worker runs, if its node has such a port. The new worker can then start while its predecessor stops, and other workers do not
+// confuse the two.
 func KeepWorkers(in *Input, out *Output, i int, keep Keep) Outcome {
 	o := out.Topologies[i]
 	k := newKeepPass(in, out, i)
@@ -172,8 +177,9 @@ func (k *keepPass) choosePorts(planned []keptWorker) bool {
 	return len(given) == len(planned)
 }
 
-// claim reserves a planned worker on node id for a worker that runs there, and reports whether it succeeded. If the node has no unclaimed
-// planned worker, claim transfers a planned worker from another node that is no better a choice.
+// claim reserves, for a worker that runs on node id, one of the workers planned for that node, so that it need not change nodes in the
+// rebalance. If the node has none left, claim takes over a spare one from a node that is no better a choice. It reports whether it
+// succeeded.
 func (k *keepPass) claim(id string, keep Keep) bool {
 	n := k.nodes[id]
 	if n.claimed == n.planned {
@@ -196,8 +202,9 @@ func (k *keepPass) claim(id string, keep Keep) bool {
 	return true
 }
 
-// asGoodAs reports whether an additional worker on n is at least as well placed as the last planned worker of other. It prefers nodes as
-// pass.nextSlots does: not slow, then with fewer workers, and then, except under KeepSpread, with more ports.
+// asGoodAs reports whether one of the workers planned for node other may go to node n instead without making the placement worse. Like the
+// default scheduler, it prefers a node that is not slow, then one with fewer of the topology's workers, and then, unless keep is
+// KeepSpread, one with more available ports.
 func (n *keptNode) asGoodAs(other *keptNode, keep Keep) bool {
 	if n.Slow != other.Slow {
 		return other.Slow
@@ -208,8 +215,9 @@ func (n *keptNode) asGoodAs(other *keptNode, keep Keep) bool {
 	return keep == KeepSpread || len(n.ports) >= len(other.ports)
 }
 
-// unclaimed returns a node id for each planned worker that no running worker has claimed. The nodes take turns in the list, so that
-// consecutive workers are on different nodes where possible.
+// unclaimed returns the nodes for the entirely new workers of a rebalance: one node id for each planned worker that neither keeps nor
+// replaces a worker running on that node. The nodes take turns in the list, so that consecutive workers are on different nodes where
+// possible.
 func (k *keepPass) unclaimed() (ids []string) {
 	sorted := slices.Sorted(maps.Keys(k.nodes))
 	for round, more := 0, true; more; round++ {

@@ -9,20 +9,20 @@ import (
 	"slices"
 )
 
-// engineShare holds the executors and workers of one engine that refill has yet to place. left is the set of these executors. In an even
-// split, each worker gets either small or small+1 executors.
+// engineShare holds the executors and workers of one engine that have yet to be placed while a rebalance is adjusted to keep running
+// workers. left is the set of these executors. In an even split, each worker gets either small or small+1 executors.
 type engineShare struct {
 	left  map[Executor]bool
 	small int
-	// workers counts the planned workers that have no node yet.
-	// smalls and bigs count the workers of size small and small+1 that have no executors yet.
+	// workers counts the engine's planned workers that have no node yet.
+	// smalls and bigs count how many more workers an even split needs with the smaller number of executors (small) and with one more.
 	workers, smalls, bigs int
-	// nodes holds the nodes of the workers that get new executors.
+	// nodes has one node id for each of the engine's workers that must start anew. The remaining executors are divided among these workers.
 	nodes []string
 }
 
-// refill returns a replacement for the planned workers that includes as many running workers as possible. The replacement has the same
-// number of workers for each engine, and is spread over the nodes just as evenly.
+// refill takes the workers that a rebalance has planned, and redistributes their executors so that as many running workers as possible stay
+// unchanged. The result has the same number of workers for each engine, and is spread over the nodes just as evenly.
 func (k *keepPass) refill(planned []keptWorker, keep Keep) (workers []keptWorker) {
 	engines := k.engineShares(planned)
 	for _, w := range k.running {
@@ -63,7 +63,8 @@ func (k *keepPass) refill(planned []keptWorker, keep Keep) (workers []keptWorker
 	return workers
 }
 
-// tracking counts a worker's spouts and ackers.
+// tracking counts a worker's spouts and ackers. A rebalance prefers to keep the workers with the most, because restarting them loses the
+// pending tuple trees.
 func (k *keepPass) tracking(w keptWorker) (n int) {
 	for _, e := range w.executors {
 		if k.t.Tracking[e] {
@@ -73,7 +74,8 @@ func (k *keepPass) tracking(w keptWorker) (n int) {
 	return n
 }
 
-// engineShares returns the planned workers and executors of each engine. It also counts each node's workers in keptNode.planned.
+// engineShares groups the workers and executors that a rebalance has planned by engine, and computes each engine's even split. It also
+// counts the workers planned for each node in keptNode.planned.
 func (k *keepPass) engineShares(planned []keptWorker) map[Engine]*engineShare {
 	engines := map[Engine]*engineShare{}
 	for _, w := range planned {
@@ -94,8 +96,9 @@ func (k *keepPass) engineShares(planned []keptWorker) map[Engine]*engineShare {
 	return engines
 }
 
-// size checks whether running worker w fits the even split. If so, it returns a pointer to s.smalls or s.bigs, whichever counts the workers
-// of w's size. It returns nil if no worker of that size is still needed, if an executor of w is not in s.left, or if s is nil.
+// size checks whether running worker w can stay unchanged in a rebalance: all its executors must still await a worker, and the engine's
+// even split must still need a worker of that size. If so, it returns the counter of the needed workers of that size, for the caller to
+// decrement. Otherwise, or if s is nil, it returns nil.
 func (s *engineShare) size(w keptWorker) *int {
 	switch {
 	case s == nil || slices.ContainsFunc(w.executors, func(e Executor) bool { return !s.left[e] }):
@@ -117,7 +120,8 @@ func (k *keepPass) engineOfTask(task int32) Engine {
 	return ""
 }
 
-// homes returns the node on which each task runs now, by task id. The result is empty if the topology has no keyed state.
+// homes returns the node on which each task runs now, by task id, so that a rebalance can leave tasks with their keyed state. The result is
+// empty if the topology has no keyed state.
 func (k *keepPass) homes() map[int32]string {
 	homes := map[int32]string{}
 	for _, c := range k.t.Current {
@@ -128,9 +132,9 @@ func (k *keepPass) homes() map[int32]string {
 	return homes
 }
 
-// deal creates the new workers of an engine, and distributes the remaining executors round robin, which spreads each component over the
-// workers. Executors with keyed state go first and stay on their current node, unless a worker would then get more than an even share of
-// the stateful executors.
+// deal creates the workers of an engine that a rebalance must start anew, and gives them the executors that no kept worker runs. Executors
+// with keyed state go first and stay on their current node (homes), unless a worker would then get more than an even share of them. The
+// rest go round robin, which spreads each component over the workers.
 func (k *keepPass) deal(s *engineShare, homes map[int32]string) []keptWorker {
 	if len(s.nodes) == 0 {
 		return nil

@@ -7,10 +7,10 @@ package scheduler
 
 import "slices"
 
-// KeepPlaced returns an outcome for topology i in which the executors that still exist keep their slots, and only the new executors are
-// placed. out must be the result of scheduling in, with topology i marked Rebalance, and the rebalance should change no resource requests.
-// KeepPlaced falls back to the outcome in out if keeping the slots leaves executors unplaced, or if either placement changes another
-// topology.
+// KeepPlaced returns an outcome for the rebalanced topology i in which the executors that still exist keep their slots, and only the new
+// executors are placed. The argument out must be the result of Schedule for the argument in, with topology i marked Rebalance, and the
+// rebalance should change no resource requests. KeepPlaced falls back to the outcome in out if keeping the slots leaves executors unplaced,
+// or if either placement changes another topology.
 func KeepPlaced(in *Input, out *Output, i int) Outcome {
 	next := *in
 	next.Topologies, next.Resources.NoEviction = slices.Clone(in.Topologies), true

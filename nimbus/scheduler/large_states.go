@@ -49,8 +49,9 @@ func (p *pass) displacedExecutors(plan *topologyPlan) map[int32][]int {
 	return displaced
 }
 
-// returnToPrimaries moves displaced executors back to the primaries of their states, but only to the nodes listed in primaries. Each
-// primary gets a share of the topology's workers that matches its share of the executors with large states.
+// returnToPrimaries moves executors back to the primaries of their large states, but only to the nodes listed in primaries, and never to a
+// machine that a dataflow's other replica uses. Each primary gets a share of the topology's workers that matches its share of the executors
+// with large states.
 func (p *pass) returnToPrimaries(plan *topologyPlan, usage usageTracker, primaries []int32) {
 	displaced := p.displacedExecutors(plan)
 	large := 0
@@ -108,8 +109,9 @@ func (plan *topologyPlan) replicaOf(k int) int {
 	return plan.flow.stages[k].Replica
 }
 
-// candidateSlots returns the slots of node n that a plan may use, the best first. While the plan has fewer than share workers on the node,
-// free slots come first. After that, the plan's own workers come first, beginning with the emptiest.
+// candidateSlots returns the slots of node n for an executor that returns to its large states there, the best first. share is the number of
+// workers that the plan should have on the node. Below that number, free slots come first. Otherwise the plan's own workers come first,
+// beginning with the emptiest.
 func (p *pass) candidateSlots(plan *topologyPlan, n int32, share int) []slotRef {
 	var own, free []slotRef
 	for s := p.nodes[n].first; s < p.nodes[n].end; s++ {
@@ -144,16 +146,17 @@ func moveToAny(plan *topologyPlan, usage usageTracker, k int, targets []slotRef)
 	return at >= 0
 }
 
-// regroup returns the displaced executors of plan i to their primaries under the default scheduler. That scheduler counts workers, so
-// regroup also frees the slots that the executors have left behind, and the other executors of those slots are placed again.
+// regroup moves the executors of plan i back to the primaries of their large states under the default scheduler. That scheduler limits the
+// number of workers, so regroup also frees the slots that these executors have left, and the other executors of those slots are placed
+// again.
 func (p *pass) regroup(i int32) {
 	plan := &p.plans[i]
 	p.returnWithinLimit(plan, slotUsage{p, i}, func(left map[slotRef]bool) { p.release(plan, left) })
 }
 
-// returnWithinLimit moves displaced executors back to their primaries without exceeding the limit of workers (Spread.Most). If returning to
-// all primaries at once would exceed the limit, it tries each primary separately. Before the workers are counted, vacate is called with the
-// slots that leftBehind finds, so that it can empty them.
+// returnWithinLimit moves executors back to the primaries of their large states without exceeding the topology's limit of workers
+// (Spread.Most). If returning to all primaries at once would exceed the limit, it tries each primary separately. Before the workers are
+// counted, it calls vacate with the slots that the executors have left and that others still occupy, so that vacate can empty them.
 func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate func(left map[slotRef]bool)) {
 	primaries := slices.Sorted(maps.Keys(p.displacedExecutors(plan)))
 	if len(primaries) == 0 {
@@ -167,8 +170,9 @@ func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate 
 	}
 }
 
-// tryReturn moves displaced executors to the given primaries, and reports whether the topology stays within its limit of workers. If not,
-// tryReturn puts every executor back on its previous slot.
+// tryReturn moves executors back to the primaries of their large states, for the nodes listed in primaries, and lets vacate empty the slots
+// that they have left. It reports whether the topology stays within its limit of workers, or at least gains none. If not, it puts every
+// executor back on its previous slot.
 func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int32, vacate func(left map[slotRef]bool)) bool {
 	before := slices.Clone(plan.place)
 	returned := plan.returned
@@ -192,8 +196,9 @@ func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int
 	return false
 }
 
-// mergeAboveLimit empties the slots in left if the topology has more workers than Spread.Most allows. Their executors join the topology's
-// other workers where they fit. A dataflow's tasks join only workers of their own replica.
+// mergeAboveLimit reduces a topology's workers if it has more than its limit (Spread.Most). left holds the slots from which executors have
+// returned to their large states. The executors that remain there join the topology's other workers where they fit. A dataflow's tasks join
+// only workers of their own replica.
 func (p *pass) mergeAboveLimit(plan *topologyPlan, usage usageTracker, left map[slotRef]bool) {
 	if plan.spread.Most == 0 || p.plannedWorkers(plan) <= plan.spread.Most {
 		return
@@ -252,8 +257,9 @@ func (plan *topologyPlan) plannedForReplicas() (sum int) {
 	return sum
 }
 
-// leftBehind returns the slots that have lost an executor, compared with the placement in before, and that still have executors. It leaves
-// out a slot whose supervisor is the primary of a remaining executor's large states, because that worker must stay.
+// leftBehind returns the workers that may be dissolved after executors have returned to their large states: the slots that have lost an
+// executor since the placement in before, and still have others. It leaves out a slot whose supervisor is the primary of a remaining
+// executor's large states, because that worker must stay.
 func (p *pass) leftBehind(plan *topologyPlan, before []slotRef) map[slotRef]bool {
 	left := map[slotRef]bool{}
 	for k, s := range before {

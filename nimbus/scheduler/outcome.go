@@ -59,7 +59,8 @@ func differs(now []Placement, before []Current) bool {
 	return false
 }
 
-// status returns the text for Outcome.Status, which says how much of the topology is placed and why the rest is not. It also sets o.Lack.
+// status returns the scheduling status that users see, which says how much of the topology is placed and why the rest is not. It also sets
+// o.Lack to the error code of the shortage.
 func (p *pass) status(a *inputTopology, o *Outcome) string {
 	if plan := &p.plans[a.first]; plan.flow != nil {
 		return p.dataflowStatus(plan)

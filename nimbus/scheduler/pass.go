@@ -32,7 +32,7 @@ type node struct {
 	host, rack string
 	first, end slotRef
 	free       int32 // number of slots that can be assigned
-	barred     bool  // the node gets no new workers, because it is blacklisted or hidden by hideUnfit
+	barred     bool  // the node gets no new workers: it is blacklisted, or cannot run the plan that is being placed
 	slow       bool
 	noJava     bool // the node gets no Java workers
 	layout     int
@@ -43,17 +43,17 @@ type node struct {
 // one plan for each engine. executors is sorted by first task, and place holds each executor's slot, or none.
 type topologyPlan struct {
 	workers   int
-	requested int // this engine's share of Topology.Workers, without extra workers; set only together with previousSlots
+	requested int // this engine's share of Topology.Workers if the plan may keep extra workers beyond it; otherwise 0
 	executors []Executor
 	place     []slotRef
-	used      []slotRef // the slots that occur in place, each listed once
+	used      []slotRef // the slots that hold the plan's executors, each listed once
 	unplaced  int
-	// previousSlots counts the slots in the current assignment, dead or alive, if migrations or a Spread may have shaped the assignment.
-	// Otherwise it is 0.
+	// previousSlots counts the plan's slots in the current assignment, dead or alive, if migrations or the recovery of lost states may have
+	// added workers. The plan may then keep that many workers, and only replaces the dead ones. Otherwise it is 0.
 	previousSlots int
 	last          int32 // index in pass.plans after the topology's last plan, so all plans of a topology have the same value
 	java          bool
-	noRelease     map[string]bool // supervisors that lack the topology's release of Storm; see Topology.LackingRelease
+	noRelease     map[string]bool // ids of the supervisors that lack the Storm release for the plan's Java workers
 	stateful      bool
 	states        map[Executor]State
 	spread        Spread
@@ -81,7 +81,7 @@ type pass struct {
 	plans   []topologyPlan
 	free    int
 	noJava  []int32 // indices of the nodes that get no Java workers
-	order   []int32 // buffer that bySpace reuses for its sorted node indices
+	order   []int32 // reused buffer for the node indices, sorted by free slots
 }
 
 func newPass(in Input) (*pass, error) {
@@ -189,14 +189,15 @@ func (p *pass) addTopology(a *inputTopology, t *Topology) {
 				plan.workers = max(plan.workers, plan.previousSlots)
 			}
 			if len(groups) > 1 && len(plan.used) > plan.workers {
-				p.releaseAll(plan) // This engine exceeds its share of the workers, and could leave the other engines without slots.
+				p.releaseAll(plan) // Place this engine anew: it exceeds its share of the workers, and could starve the other engines.
 			}
 			p.releaseMisfits(plan)
 		}
 	}
 }
 
-// keepPlaced keeps live executors on their current slots, and marks the slots of dead ones.
+// keepPlaced puts the live executors of plan i on their current slots, unless another plan has the slot already. It marks the slots of dead
+// executors as withheld.
 func (p *pass) keepPlaced(i int32, current []Current) {
 	plan := &p.plans[i]
 	k := 0

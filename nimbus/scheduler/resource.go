@@ -52,9 +52,9 @@ type Demand struct {
 	// Tasks holds the component of each task. Requests holds the resources that one executor of each component asks for.
 	Tasks    topology.Tasks
 	Requests topology.Requests
-	// Quota limits the workers of this topology together with the other topologies under the same quota.
+	// Quota limits the total number of workers of this topology and all other topologies whose quota has the same name.
 	Quota Quota
-	// Status is the topology's Outcome.Status from the previous pass, or "".
+	// Status is the topology's scheduling status from the previous pass, or "". A pass that has nothing new to report repeats it.
 	Status string
 }
 
@@ -64,7 +64,7 @@ type Quota struct {
 	Workers int
 }
 
-// running is the prefix of the status of a topology that a strategy has placed.
+// running is the prefix of the status of a topology that the resource-aware scheduler's search has placed.
 const running = errcode.PlacedByStrategy
 
 // scheduleResources runs one pass of the resource-aware scheduler. It builds the ledger only if an executor must be placed or moved.
@@ -110,9 +110,9 @@ func newResourcePass(in Input) (*pass, error) {
 	return newPass(in)
 }
 
-// placeWaiting places the executors that have no slot, and moves executors with large states back to their primaries. The loop that calls
-// schedule makes the same decisions as Storm. The later loops use only the resources that are left over, so they can add to Storm's result
-// but never take from it.
+// placeWaiting places the executors that have no slot, and moves executors with large states back to their primaries. It first serves the
+// topologies by priority, with the same placements and evictions as Storm. It then uses the leftover resources to return evicted topologies
+// to their slots and to retry the waiting ones, which can add to Storm's result but never take from it.
 func (l *ledger) placeWaiting() {
 	ranked := l.byPriority()
 	for _, j := range ranked {
@@ -138,8 +138,8 @@ func (l *ledger) placeWaiting() {
 	}
 }
 
-// returnIfComplete moves a topology's displaced executors back to the primaries of their large states, unless the topology still needs a
-// search for unplaced executors. A search uses only vacant slots, so it would fail if a returned executor had taken the last slot.
+// returnIfComplete moves a topology's executors back to the primaries of their large states, unless its requests are unknown or it still
+// needs a search for unplaced executors. A search uses only vacant slots, so it would fail if a returned executor had taken the last slot.
 func (l *ledger) returnIfComplete(j *job) {
 	needsSearch := j.flow == nil && j.unplaced > 0
 	if j.fixed || needsSearch {
@@ -169,7 +169,8 @@ func (l *ledger) releaseUsed(b Blacklist) (next Blacklist, released []string) {
 	return next, released
 }
 
-// report adds what this pass has decided about a topology to its outcome.
+// report adds to a topology's outcome the status, the error code of a shortage, and the topology that has evicted it, as far as this pass
+// has set them.
 func (j *job) report(o *Outcome, d *Demand) {
 	if o.Changed {
 		o.EvictedBy = j.evictedBy

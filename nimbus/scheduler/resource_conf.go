@@ -89,7 +89,8 @@ func NeedsJava(daemon, saved config.Conf) error {
 	return errors.Join(errs...)
 }
 
-// ResourcesFrom reads the settings from Nimbus's conf, except for the pools, which may come from a file.
+// ResourcesFrom reads the resource-aware scheduler's settings from Nimbus's conf, except for the users' guaranteed resources (Pools), which
+// may come from a file.
 func ResourcesFrom(conf config.Conf) Resources {
 	return Resources{
 		MinWorkerCPU: conf.Float(config.StormWorkerMinCpuPcorePercent, 0),
@@ -159,7 +160,7 @@ func MapRacks(conf config.Conf, supervisors []Supervisor) {
 
 // rules holds the scheduling settings from one topology's conf.
 type rules struct {
-	// strategy is the class name without Storm's package.
+	// strategy is the class name in topology.scheduler.strategy, without Storm's package.
 	strategy string
 	// rank is topology.priority, where 0 is the most important.
 	rank                                 int64
@@ -223,8 +224,8 @@ func constraintsFrom(conf config.Conf) constraints {
 	return c
 }
 
-// DataflowWarnings returns a warning if a dataflow's conf sets keys that only steer a strategy's search, because no search places
-// dataflows. The caller adds it to the result of Warnings. own holds the keys that differ from Nimbus's conf.
+// DataflowWarnings returns a warning if a dataflow sets keys that only steer the resource-aware scheduler's search, which does not place
+// dataflows. It returns nil for the other schedulers. own holds the dataflow's keys that differ from Nimbus's conf.
 func (k Kind) DataflowWarnings(own config.Conf) []string {
 	keys := slices.DeleteFunc([]string{
 		config.TopologyRasConstraints, config.TopologySpreadComponents, config.TopologyRasOneExecutorPerWorker,

@@ -61,8 +61,8 @@ func (l *ledger) refusal(j *job) string {
 	return ""
 }
 
-// attempt alternates between searching for a placement and evicting topologies from the end of lower, which it appends to evicted. It sets
-// the topology's status, and reports whether the topology is placed.
+// attempt alternates between searching for a placement of topology j and evicting less important topologies from the end of lower, up to
+// the configured number of attempts. It appends the evicted topologies to evicted, sets j's status, and reports whether j is placed.
 func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 	b := l.newBudget(j)
 	runs := func(other *job) bool { return len(other.used) > 0 }
@@ -108,7 +108,8 @@ func (l *ledger) attempt(j *job, lower []*job, evicted *[]*job) bool {
 	return false
 }
 
-// lackAfterSearch returns the error code for a failed search, which matches the status text of cannotSchedule.
+// lackAfterSearch returns the error code for a failed search: NoReleaseSlot if some supervisors lack the topology's release of Storm, and
+// otherwise NoResources.
 func (j *job) lackAfterSearch() errcode.Code {
 	if len(j.noRelease) > 0 {
 		return errcode.NoReleaseSlot
@@ -130,11 +131,13 @@ func (l *ledger) markEvicted(slots []slotRef, evicted bool) {
 type budget struct {
 	job     *job
 	generic []string
-	// available is the cluster's free resources. placed is the part of the topology's request that the last attempt could place. lacking is
-	// the rest of the request, minus the resources that evictions have freed since that attempt.
+	// available is the cluster's free resources, including those that evictions have freed. placed is the part of the topology's request
+	// that the last search could place. lacking is the rest of the request, minus what evictions have freed since; evictions go on until
+	// nothing is lacking.
 	available, placed, lacking                   amounts
 	availableMemory, placedMemory, lackingMemory float64
-	// unoffered sums the waiting executors' requests for resources that no supervisor offers.
+	// unoffered sums, by name, the unplaced executors' requests for resources that no supervisor offers. Any entry means that the topology
+	// cannot fit.
 	unoffered map[string]float64
 }
 
@@ -154,7 +157,7 @@ func (l *ledger) newBudget(j *job) *budget {
 	return b
 }
 
-// noteProgress records how much of the topology is placed now.
+// noteProgress records how much of the topology's request is placed now and how much is lacking, which decides how much is evicted next.
 func (b *budget) noteProgress() {
 	copy(b.placed, b.job.placed)
 	copy(b.lacking, b.job.wanted)
@@ -181,7 +184,8 @@ func (b *budget) covered() bool {
 	return len(b.unoffered) == 0 && b.availableMemory+b.placedMemory >= b.job.total(memory)
 }
 
-// freedEnough reports whether the evictions have freed as much as the last attempt left unplaced.
+// freedEnough reports whether the evictions have freed as many resources as the last search left unplaced, so that another search is
+// worthwhile.
 func (b *budget) freedEnough() bool { return slices.Max(b.lacking) <= 0 && b.lackingMemory <= 0 }
 
 // text describes the resources that the topology lacks, in the words of Storm's status.
@@ -208,7 +212,8 @@ func (b *budget) text() string {
 	return text.String()
 }
 
-// amountText formats an amount as Java formats a double. It first rounds to three decimals, to hide the ledger's own rounding (see grain).
+// amountText formats an amount of a resource for a status, as Java formats a double. It first rounds to three decimals, to hide that the
+// ledger stores amounts in tiny binary steps.
 func amountText(amount float64) string { return javacompat.Double(math.Round(amount*1000) / 1000) }
 
 // maxNamedResources limits the resources that a status lists, because a topology may request any number of them.

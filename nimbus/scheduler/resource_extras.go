@@ -13,7 +13,7 @@ import (
 )
 
 // obstacle returns a reason why no search can place a topology, or "" if it finds none. These quick checks avoid a long, futile search in
-// every pass while the topology waits. If mayEvict is true, the checks assume an empty cluster.
+// every pass while the topology waits. If mayEvict is true, other topologies could be evicted, so the checks assume an empty cluster.
 func (l *ledger) obstacle(j *job, mayEvict bool) string {
 	waiting, heap := make([]float64, len(j.components)), 0.0
 	for _, k := range j.waitingItems() {
@@ -79,7 +79,7 @@ func (l *ledger) sharedObstacle(j *job, waiting []float64, mayEvict bool) string
 }
 
 // workersForLargest returns a lower bound for the number of new workers that the topology needs. The bound follows from how many executors
-// of each heap size fit into one worker.
+// of each heap size fit into one worker. waiting holds the number of unplaced executors of each component.
 func (j *job) workersForLargest(waiting []float64) (workers int) {
 	for heap, count := range j.atLeast(waiting, func(c *component) float64 { return c.heap }) {
 		workers = max(workers, int(math.Ceil(count/math.Floor(j.maxHeap/heap))))
@@ -87,8 +87,9 @@ func (j *job) workersForLargest(waiting []float64) (workers int) {
 	return workers
 }
 
-// atLeast yields each distinct positive size among the unplaced executors, the largest first, together with the number of unplaced
-// executors that have at least that size.
+// atLeast yields each distinct positive request among the unplaced executors, the largest first, with the number of unplaced executors that
+// request at least as much. size returns a component's request, such as its heap, and waiting holds each component's number of unplaced
+// executors.
 func (j *job) atLeast(waiting []float64, size func(*component) float64) iter.Seq2[float64, float64] {
 	return func(yield func(float64, float64) bool) {
 		list := slices.DeleteFunc(slices.Clone(j.components), func(c *component) bool { return waiting[c.index] == 0 || size(c) == 0 })

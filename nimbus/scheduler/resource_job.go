@@ -20,7 +20,7 @@ type component struct {
 	// need is one executor's request, without shared memory. heap is the on-heap part of the requested memory.
 	need amounts
 	heap float64
-	// unoffered holds the requests for generic resources that no supervisor offers.
+	// unoffered holds the component's requests for generic resources that no supervisor offers. With any entry, its executors fit nowhere.
 	unoffered map[string]float64
 	regions   []*region
 	// apart lists the components that must not share a worker with this component.
@@ -29,8 +29,8 @@ type component struct {
 	perNode int
 }
 
-// region is a block of shared memory that several components use. It is charged only once for each worker, or for each supervisor in the
-// case of offHeapOnNode, that runs any of these components.
+// region is a block of shared memory that several components use. Its parts heap and offHeap are charged once for each worker that runs any
+// of these components, and offHeapOnNode once for each such supervisor.
 type region struct {
 	index                        int32
 	heap, offHeap, offHeapOnNode float64
@@ -43,10 +43,10 @@ type item struct {
 	state  State
 }
 
-// job is a topology during a pass of the resource-aware scheduler. Its items have the same indices as the plan's executors.
+// job is a topology during a pass of the resource-aware scheduler. items[k] describes executor k of its plan.
 type job struct {
 	*topologyPlan
-	// standbyJVMs is true if the topology's conf asks for warm standby JVMs.
+	// standbyJVMs is true if the topology's conf asks for warm standby JVMs, whose memory is then charged for each of its Java workers.
 	standbyJVMs bool
 
 	rules
@@ -60,26 +60,28 @@ type job struct {
 	// wanted sums the requests of all executors, and placed sums the requests of the executors that have a slot. Both leave out shared
 	// memory.
 	wanted, placed amounts
-	// shared is the size of all regions of shared memory, each counted once.
-	// memory is the memory that is charged for the placed executors, including shared memory.
+	// shared is the total size in MB of the topology's blocks of shared memory, each counted once.
+	// memory is the memory that the placed executors take by their requests, including shared memory.
 	shared, memory float64
 	// tallies counts the placed executors by worker and by supervisor, in order to charge shared memory once and to check constraints.
 	tallies map[tally]int32
 
-	// before holds the slots that the executors had before an eviction or a rebalance, or is nil.
+	// before holds the slot that each executor had before an eviction or a rebalance, so that the topology can return there. It is nil if
+	// there is nothing to return to.
 	before []slotRef
 	// slotHeldBack is true if this pass withholds a slot on which an executor of the topology has died. The slot will be free in the next
-	// pass.
+	// pass, so nothing is evicted for the topology yet.
 	slotHeldBack bool
-	// hopeless is true if repack should not try the topology, because no other order of its executors would help.
+	// hopeless is true if the pass should skip its last try to place the topology, with the largest executors first, because no order would
+	// help or because the topology is a dataflow.
 	hopeless          bool
 	status, evictedBy string
-	// lack is the error code that goes with status if the topology could not be placed.
+	// lack is the error code that tells users what is missing if the topology could not be placed.
 	lack errcode.Code
 }
 
-// tally is the key of a counter in job.tallies. where is the index of a slot or a supervisor, and what is the index of a component or a
-// region, depending on kind.
+// tally is the key of a counter of placed executors: those of one component, or those that use one block of shared memory, in one worker or
+// on one supervisor. kind says which. where is the index of the slot or supervisor, and what is the index of the component or block.
 type tally struct {
 	kind        tallyKind
 	where, what int32
@@ -94,7 +96,7 @@ const (
 	regionOnNode
 )
 
-// readJob fills in the job of topology i.
+// readJob fills in l.jobs[i] with the resource requests, scheduling settings and constraints of topology t.
 func (l *ledger) readJob(i int, t *Topology) {
 	j := &l.jobs[i]
 	*j = job{topologyPlan: &l.plans[i], id: t.ID, index: int32(i), demand: t.Demand, wanted: l.newAmounts(), placed: l.newAmounts()}
@@ -102,7 +104,7 @@ func (l *ledger) readJob(i int, t *Topology) {
 		j.demand = &Demand{}
 	}
 	j.rules, j.fixed = rulesFrom(j.demand.Conf), j.demand.User == nil
-	if j.flow != nil { // Each worker of a dataflow runs a share of every operator, so these two rules cannot apply.
+	if j.flow != nil { // A dataflow's worker runs a share of every operator, so it cannot be limited to one executor or component.
 		j.oneExecutor = false
 		j.oneComponent = false
 	}
@@ -168,7 +170,8 @@ func (l *ledger) newComponent(j *job, name string, regions map[string]*region) *
 	return c
 }
 
-// amountsOf converts a request to the ledger's amounts. unoffered holds the requested generic resources that no supervisor offers.
+// amountsOf converts a resource request to one rounded number for each resource that the cluster has. unoffered holds the requested generic
+// resources that no supervisor offers.
 func (l *ledger) amountsOf(r topology.Request) (need amounts, unoffered map[string]float64) {
 	need = l.newAmounts()
 	need[memory], need[cpu] = roundDown(r.OnHeap)+roundDown(r.OffHeap), roundDown(r.CPU)
@@ -205,8 +208,9 @@ func (c constraints) apply(components map[string]*component) {
 	}
 }
 
-// readCurrent sets j.slotHeldBack from the current assignment. If the topology is being rebalanced, and its executors are unchanged and
-// alive, readCurrent also saves their slots in j.before, so that restore can fall back to them.
+// readCurrent notes whether a dead executor of the topology has left a withheld slot (j.slotHeldBack). If the topology is being rebalanced,
+// and its executors are unchanged and alive, it also saves their slots in j.before, so that they can stay there if the rebalance finds no
+// room.
 func (l *ledger) readCurrent(j *job, t *Topology) {
 	current := l.inputs[j.index].current
 	same := t.Rebalance && len(current) == len(j.executors)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tracks the resources in use. Every new placement goes through fits and assign, so no other code can exceed a limit.
+// This file holds the ledger. Every new placement is checked by ledger.fits and charged by ledger.assign, so no other code can exceed a
+// limit.
 
 package scheduler
 
@@ -11,8 +12,8 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// amounts holds one amount for each resource: memory in MB, CPU in percent of a core, and then the generic resources in the order of
-// ledger.generic.
+// amounts holds one amount for each resource: memory in MB, CPU in percent of a core, and then the cluster's generic resources, sorted by
+// name.
 type amounts []float64
 
 // The index of each resource in amounts. The generic resources begin at firstGeneric.
@@ -52,13 +53,13 @@ func roundUp(amount float64) float64 {
 
 // worker records the resources that the executors on one slot use.
 type worker struct {
-	// node is nil if the slot's supervisor is absent.
+	// node is the slot's supervisor, which is charged for the worker's resources, or nil if the supervisor is absent.
 	node *group
 	// heap is the worker's on-heap memory, including shared memory. cpu is the sum of its executors' requests, which may be less than the
 	// minimum that a worker is charged (Resources.MinWorkerCPU).
 	heap, cpu float64
-	// first is the executor that was put on the slot first. openedIn is the value that ledger.searches had at that time, by which a search
-	// recognizes the workers that it has opened itself.
+	// first is the executor that was put on the slot first; later executors must match its engine and state layout. openedIn is the number
+	// of the latest search at that time, by which a search recognizes the workers that it has opened itself and may add to.
 	first    *item
 	openedIn int32
 	// evicted is true if a worker was evicted from the slot. A search tries a supervisor's other slots first, so that the evicted worker
@@ -73,8 +74,8 @@ type ledger struct {
 	cfg Resources
 	// generic lists the names of the generic resources that supervisors offer, sorted.
 	generic []string
-	// root is the group of the whole cluster. supervisors has the same indices as pass.nodes, and workers has the same indices as
-	// pass.slots.
+	// root is the top of the tree of groups, and stands for the whole cluster. hosts holds the hosts' groups by name. supervisors holds the
+	// supervisors' groups at the indices of pass.nodes, and workers holds each slot's resource use at the indices of pass.slots.
 	root        *group
 	hosts       map[string]*group
 	supervisors []*group
@@ -82,14 +83,15 @@ type ledger struct {
 	// lastResort lists the supervisors that a search tries last: first the slow supervisors, and then the blacklisted supervisors.
 	lastResort []*group
 	jobs       []job
-	// quotas counts the workers under each Quota.Name.
+	// quotas counts the placed workers under each quota, by the quota's name, so that no new worker exceeds the quota.
 	quotas map[string]int
-	// searches and rankings count the searches and the rankings that have begun. The current values serve as stamps that tell current data
-	// from outdated data.
+	// searches counts the searches that have begun, and rankings counts how often a search has begun to rank the supervisors anew. Workers
+	// and cached rankings store the number at which they were made, so that outdated ones are recognized without being cleared.
 	searches, rankings int32
-	// visits counts how often a supervisor was offered an executor, which measures the work of a pass.
+	// visits counts how often a search has tried a supervisor for an executor, which measures the work of a pass.
 	visits int
-	// lastFit is the index of the supervisor on which fitsAnywhere last found room, and at which its next call begins.
+	// lastFit is the index of the supervisor that last had room in the check whether an executor fits anywhere. The next check begins
+	// there, because that supervisor probably still has room.
 	lastFit int
 }
 
@@ -135,7 +137,8 @@ func newLedger(p *pass, in Input) *ledger {
 	return l
 }
 
-// hold charges a supervisor for resources that this pass cannot free: Supervisor.Reserved, or the workers in Demand.Held.
+// hold charges supervisor n for resources that this pass cannot free: its reserved resources, or a worker of a topology whose requests are
+// unknown.
 func (l *ledger) hold(n *group, request topology.Request) {
 	held, _ := l.amountsOf(request)
 	for r, amount := range held {
@@ -188,14 +191,14 @@ func (l *ledger) cost(j *job, c *component, s slotRef) (heap, mem, cores float64
 	return heap, mem, cores
 }
 
-// mayHold reports whether supervisor n has the free resources and the state layout for an executor. These are the checks of fits that do
-// not depend on the slot.
+// mayHold reports whether supervisor n seems to have the free resources for an executor, and can host the layout of its state. If not, none
+// of the supervisor's slots needs to be checked.
 func (l *ledger) mayHold(n *group, it *item) bool {
 	return l.hasRoom(n, it) && n.node.fits(it.state.Layout)
 }
 
-// hasRoom reports whether the free resources of a group may cover an executor. If not, no supervisor in the group can take the executor.
-// The CPU check is lenient, because a worker that is charged the minimum CPU may have some of it to spare.
+// hasRoom reports whether the free resources of n, a supervisor, host or rack, may cover an executor. If not, no supervisor in n can take
+// the executor. The CPU check is lenient, because a worker that is charged the minimum CPU may have some of it to spare.
 func (l *ledger) hasRoom(n *group, it *item) bool {
 	if it.need[memory] > n.free[memory] || it.need[cpu]-l.cfg.MinWorkerCPU > n.free[cpu] || it.unoffered != nil {
 		return false
@@ -208,7 +211,8 @@ func (l *ledger) hasRoom(n *group, it *item) bool {
 	return true
 }
 
-// fits reports whether an executor may be put on slot s, which is unused or belongs to the same topology.
+// fits reports whether an executor may be put on slot s, given the topology's quota and constraints, the worker's heap limit and the
+// supervisor's free resources. The slot must be unused or belong to the same topology.
 func (l *ledger) fits(j *job, it *item, s slotRef) bool {
 	w := &l.workers[s]
 	if l.slots[s].count == 0 {
@@ -262,8 +266,8 @@ func (l *ledger) assign(j *job, k int, s slotRef) {
 	l.take(j.index, k, s)
 }
 
-// unassign takes executor k off its slot and refunds its resources. It undoes the steps of assign in reverse order, so that cost returns
-// the same amounts that assign charged.
+// unassign takes executor k off its slot and refunds its resources. It updates the counters first, so that the refund of shared memory and
+// of a worker's minimum CPU is computed exactly as the charge was.
 func (l *ledger) unassign(j *job, k int) {
 	it, s := &j.items[k], j.place[k]
 	j.place[k] = none
@@ -307,7 +311,8 @@ func (l *ledger) countWorker(j *job, s slotRef, change int) {
 	}
 }
 
-// book charges the cost of an executor, or refunds it if sign is -1.
+// book charges the resources of an executor on slot s to its worker, its topology and its supervisor if sign is 1, and refunds them if sign
+// is -1.
 func (l *ledger) book(j *job, it *item, s slotRef, sign float64) {
 	w := &l.workers[s]
 	heap, mem, cores := l.cost(j, it.component, s)
@@ -324,8 +329,8 @@ func (l *ledger) book(j *job, it *item, s slotRef, sign float64) {
 	}
 }
 
-// countExecutor updates j.tallies and the bytes of lost state that the supervisor must fetch, when an executor is added to slot s (change
-// is 1) or removed from it (change is -1).
+// countExecutor updates the counts of executors by which constraints are checked and shared memory is charged once, and the bytes of lost
+// state that the supervisor must fetch. change is 1 if the executor is added to slot s, and -1 if it is removed.
 func (l *ledger) countExecutor(j *job, it *item, s slotRef, change int32) {
 	n := l.workers[s].node
 	if len(it.apart) > 0 {

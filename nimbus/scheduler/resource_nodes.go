@@ -17,22 +17,22 @@ import (
 // defaultRack is the rack name that Storm gives to a host without a known rack.
 const defaultRack = "/default-rack"
 
-// group is a node in the tree of the cluster, its racks, their hosts and their supervisors. The resources and counts of a group are the
-// sums over its children.
+// group is the whole cluster, a rack, a host or a supervisor. The groups form a tree with these four levels, and the resources and counts
+// of a group are the sums over its children.
 type group struct {
 	name     string
 	parent   *group
 	children []*group // sorted by name
-	// position is the group's index in parent.children.
+	// position is the group's index among its siblings, which are sorted by name. It breaks ties when they are ranked.
 	position int32
 	// capacity is the group's total resources, and free is the unused part. free is never negative, even if running workers exceed a
 	// supervisor's capacity.
 	capacity, free amounts
 	vacant         int
 
-	// The next fields are set for supervisors only. balance is the capacity minus all charges, and unlike free it may be negative. fetching
-	// is the number of bytes of lost state that the supervisor must fetch. vacantAtFirst is the number of vacant slots before any
-	// placement, and is set only for the supervisors in ledger.lastResort.
+	// The next fields are set only if the group is a supervisor. balance is its capacity minus all charges, and is negative if it is
+	// overcommitted. fetching is the number of bytes of lost state that it must fetch. vacantAtFirst is set only for a slow or blacklisted
+	// supervisor: it is the number of vacant slots before any placement, which shows whether the pass has used the supervisor.
 	node          *node
 	index         int32
 	balance       amounts
@@ -40,41 +40,46 @@ type group struct {
 	vacantAtFirst int
 	standbyJVMs   bool
 
-	// The next fields belong to the current search. executors counts the searched topology's executors in the group. known is true if the
-	// group is in search.own. listed is true for a supervisor in search.favored or search.shunned, which the ranking skips.
+	// The next fields belong to the current search. executors counts the searched topology's executors in this supervisor, host or rack;
+	// those with more are tried first. known is true once the search has noted the group, in order to reset that count at its end. listed
+	// is true for a supervisor that is tried before or after the ranked ones, because it is favored, unfavored, slow or blacklisted.
 	executors     int32
 	known, listed bool
-	// rankedIn equals the current ranking's stamp if beginRanking has already added this group, so that completeRanking does not add it
-	// again.
+	// rankedIn is the number of the latest ranking that took this group in at its start, because the group already ran executors of the
+	// topology. It keeps the group from being added again when its remaining siblings are ranked.
 	rankedIn int32
 	ranking  ranking
 }
 
-// ranking is the order in which a search tries a group's children. The order is computed only as far as it is needed, because most
-// executors fit where their topology already runs, and sorting a thousand hosts for each executor would take most of a pass.
+// ranking is the order in which a search tries the racks of the cluster, the hosts of a rack, or the supervisors of a host. The order is
+// computed only as far as it is needed, because most executors fit where their topology already runs, and sorting a thousand hosts for each
+// executor would take most of a pass.
 type ranking struct {
 	stamp int32
-	// whole is a copy of the group's free resources from when the ranking began.
+	// whole is a copy of the parent group's free resources from when the ranking began. Each child is ranked by its share of them.
 	whole   amounts
 	sorted  []*group
 	pending candidates
-	// complete is true if the children without executors of the topology have been added to pending.
+	// complete is true once the ranking also includes the children that run no executor of the topology. They are added only when the other
+	// children have no room.
 	complete bool
-	// begun is the number of children that had executors of the topology when the ranking began. Once the search has backtracked, pending
-	// is an unordered list that starts with these children, and roomy is the heap in which walkWithRoom sorts them.
+	// begun is the number of children that had executors of the topology when the ranking began. They are tried first. A search that has
+	// backtracked leaves pending unsorted, with these children at its start, and copies only the children with room for the current
+	// executor to roomy, a reused heap, to sort them.
 	begun int
 	roomy candidates
 }
 
-// candidate is a group with the keys by which it is ranked. Higher values of executors, first and second come first, and the lower position
-// breaks a tie.
+// candidate is a rack, host or supervisor with the keys by which a search ranks it among its siblings. More executors of the topology rank
+// higher, then a higher first, then a higher second, and then the earlier name (position). first and second are normally the average and
+// the smallest of its percentage shares of the parent's free resources.
 type candidate struct {
 	group               *group
 	executors, position int32
 	first, second       float64
 }
 
-// candidates implements heap.Interface.
+// candidates is a heap (heap.Interface) of racks, hosts or supervisors, with the one that a search should try next on top.
 type candidates []candidate
 
 func (c *candidates) Len() int      { return len(*c) }
@@ -99,15 +104,16 @@ func (c *candidates) Push(x any) {
 	}
 }
 
-// Pop removes the last candidate and returns only its group, because a pointer becomes an interface value without an allocation.
+// Pop implements heap.Interface. It removes the last entry and returns only the entry's *group, because a pointer becomes an interface
+// value without an allocation.
 func (c *candidates) Pop() any {
 	last := (*c)[len(*c)-1].group
 	*c = (*c)[:len(*c)-1]
 	return last
 }
 
-// offered maps a key of Supervisor.Resources to its index in amounts. It returns firstGeneric for every generic resource, and -1 for a key
-// that the scheduler ignores.
+// offered maps the name of a resource that a supervisor offers to its index in a list of amounts: memory, cpu, or firstGeneric for every
+// generic resource. It returns -1 for a name that the scheduler ignores.
 func offered(name string) int {
 	switch name {
 	case "memory.mb", config.SupervisorMemoryCapacityMb:
@@ -120,7 +126,8 @@ func offered(name string) int {
 	return firstGeneric
 }
 
-// readSupervisors builds the tree of groups, with all resources free.
+// readSupervisors builds the tree of racks, hosts and supervisors, with all resources free. It also lists the slow and the blacklisted
+// supervisors, which a search tries last.
 func (l *ledger) readSupervisors(list []Supervisor) {
 	names := map[string]bool{}
 	for i := range list {
@@ -202,7 +209,8 @@ func (g *group) charge(resource int, amount float64) {
 	}
 }
 
-// walk calls visit for the supervisors below g, the best first, until visit returns true. It reports whether visit did so.
+// walk calls visit for the supervisors in g, which is a supervisor, host, rack or the cluster, the best first, until visit returns true. It
+// reports whether visit did so. It skips the favored, unfavored, slow and blacklisted supervisors, which the search tries separately.
 func (s *search) walk(g *group, visit func(*group) bool) bool {
 	switch {
 	case g.node != nil:
@@ -224,8 +232,9 @@ func (s *search) walk(g *group, visit func(*group) bool) bool {
 	return false
 }
 
-// walkWithRoom visits the children of g in the same order as walk, but sorts only the children that have the resources for the current
-// executor. This saves time in a search that backtracks, which ranks again at each step while nearly all supervisors are full.
+// walkWithRoom calls visit for the supervisors in the host, rack or cluster g, the best first, until visit returns true, and reports
+// whether it did. It sorts and enters only the children of g that have the resources for the current executor. This saves time in a search
+// that backtracks, which ranks again at each step while nearly all supervisors are full.
 func (s *search) walkWithRoom(g *group, visit func(*group) bool) bool {
 	r, it := &g.ranking, &s.job.items[s.sequence[s.at]]
 	among := func(list candidates) bool {
@@ -252,8 +261,9 @@ func (s *search) walkWithRoom(g *group, visit func(*group) bool) bool {
 	return among(r.pending[r.begun:])
 }
 
-// beginRanking starts the ranking of a group's children with the children that already run executors of the topology, because they come
-// first. The other children can be ranked later with the same result, as nothing is placed on them before they are reached.
+// beginRanking starts to rank the racks, hosts or supervisors directly below g. It takes only those that already run executors of the
+// topology, because they come first. The others can be ranked later with the same result, as nothing is placed on them before they are
+// reached.
 func (s *search) beginRanking(g *group) {
 	r := &g.ranking
 	*r = ranking{stamp: s.rankings, whole: append(r.whole[:0], g.free...), sorted: r.sorted[:0], pending: r.pending[:0], roomy: r.roomy}
@@ -269,8 +279,8 @@ func (s *search) beginRanking(g *group) {
 	}
 }
 
-// completeRanking adds the children that beginRanking has left out to the group's ranking. It skips the children without a vacant slot,
-// because they could take no executor.
+// completeRanking adds the racks, hosts or supervisors directly below g that ran no executor of the topology when g's ranking began. It
+// skips those without a vacant slot, because they could take no executor.
 func (s *search) completeRanking(g *group) {
 	r := &g.ranking
 	for _, child := range g.children {
@@ -284,7 +294,8 @@ func (s *search) completeRanking(g *group) {
 	}
 }
 
-// rankNext appends the next best child to the sorted part of the group's ranking. It returns false if no child is left.
+// rankNext extends the order in which a search tries the racks, hosts or supervisors directly below g by the best one that is not in the
+// order yet. It returns false if none is left.
 func (s *search) rankNext(g *group) bool {
 	r := &g.ranking
 	if len(r.pending) == 0 && !r.complete {
@@ -298,9 +309,10 @@ func (s *search) rankNext(g *group) bool {
 	return ok
 }
 
-// candidate computes the sort keys of a group from its share of each resource that is free in its parent (whole). The keys are the average
-// share and the smallest share. A generic resource that the executor does not need counts against the group, which saves machines with rare
-// resources for the executors that need them.
+// candidate computes the keys by which the rack, host or supervisor g is ranked: the average and the smallest of its shares of whole, the
+// free resources of its parent. Storm's old default strategy swaps the two keys, and its old generic strategy uses only the average. A
+// generic resource that the executor does not need counts against g, which saves machines with rare resources for the executors that need
+// them.
 func (s *search) candidate(g *group, whole amounts) candidate {
 	sum, least, counted := 0.0, 1.0, 0.0
 	for r, all := range whole {

@@ -18,7 +18,8 @@ import (
 // vertex is one of the user's spouts or bolts in the graph of the topology's streams.
 type vertex struct {
 	name string
-	// size counts the component's executors. waiting lists its unplaced executors that have not been added to the order yet.
+	// size counts the component's executors. waiting lists its unplaced executors that have yet to get their position in the order of
+	// placement.
 	size    int
 	waiting []int
 	// inputs and outputs list the upstream and downstream components, each once. shuffled lists the outputs that read from this component
@@ -26,7 +27,8 @@ type vertex struct {
 	inputs, outputs, shuffled []*vertex
 }
 
-// executorOrder returns the indices of the waiting executors in the order of the topology's strategy, with the ackers last.
+// executorOrder returns the indices of the unplaced executors in the order in which the search places them: the user's components as the
+// topology's strategy sorts them, then the system components, and the ackers last.
 func (j *job) executorOrder() []int {
 	var user, system, ackers []int
 	for _, k := range j.waitingItems() {
@@ -139,7 +141,8 @@ func inHashMapOrder[T any](list []T, entries int, name func(T) string) {
 	})
 }
 
-// takeInto moves the next waiting executor of a component to the end of order.
+// takeInto removes the next executor from the component's waiting list, if there is one, and returns order, the order of placement so far,
+// with that executor appended.
 func (v *vertex) takeInto(order []int) []int {
 	if len(v.waiting) > 0 {
 		order, v.waiting = append(order, v.waiting[0]), v.waiting[1:]
@@ -179,8 +182,8 @@ func byConnections(all []*vertex) (order []int) {
 	return order
 }
 
-// byProximity returns the unplaced executors in an order that follows the streams from the spouts, so that each executor is followed by its
-// share of the executors downstream.
+// byProximity returns the unplaced executors in the order of placement for topology.ras.order.executors.by.proximity.needs. The order
+// follows the streams from the spouts, so that each executor is followed by its share of the executors downstream.
 func byProximity(all []*vertex) (order []int) {
 	for _, v := range all {
 		others := slices.DeleteFunc(slices.Clone(v.outputs), func(to *vertex) bool { return slices.Contains(v.shuffled, to) })

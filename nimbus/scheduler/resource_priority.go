@@ -15,11 +15,13 @@ import (
 // user holds the topologies and the guaranteed resources of one owner while byPriority orders the topologies.
 type user struct {
 	name string
-	// left lists the user's topologies that are not in the order yet.
+	// left lists the user's topologies that have yet to get their position in the order of importance, the next one first.
 	left []*job
-	// guaranteed is the user's pool. taken sums the requests of the user's topologies that are already in the order.
+	// guaranteed holds the resources that are guaranteed to the user. taken sums the requests of the user's topologies that already have
+	// their position in the order of importance. The user who would exceed the guarantee least goes next.
 	guaranteed, taken amounts
-	// newestFirst is true once the FIFO strategy has sorted left by age.
+	// newestFirst is true once the user's remaining topologies have been sorted newest first, which the FIFO priority strategy does when
+	// the user has used up the guarantee.
 	newestFirst bool
 	score       float64
 }

@@ -16,14 +16,15 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// clockEvery is the number of search states between two checks of the time limit.
+// clockEvery is the number of placements that a search tries between two checks of its time limit.
 const clockEvery = 256
 
 // approach holds the options in which a search may differ from Storm's search. The zero value gives Storm's search.
 type approach struct {
 	// greedy makes the search give up at the first executor that does not fit, instead of backtracking.
 	greedy bool
-	// repacking makes the search try all supervisors for each executor, and reserve no room for ackers in new workers.
+	// repacking marks the last try for a topology, with its largest executors first. Ackers are then placed like other executors, not along
+	// with each new worker, and the round-robin strategy starts at its first supervisor for each executor.
 	repacking bool
 	// maxFetch limits the bytes of lost state that one supervisor must fetch, although a single executor's state may exceed it. maxWorkers
 	// limits the topology's workers. For both, 0 sets no limit.
@@ -31,9 +32,10 @@ type approach struct {
 	maxWorkers int
 }
 
-// step records the search's progress for one executor in search.sequence, so that the search can backtrack to that executor.
+// step records what a search has tried for one executor, so that it can backtrack to that executor and go on with the next slot.
 type step struct {
-	// tried counts the slots that the executor has already tried. ackers counts the ackers that were placed along with the executor.
+	// tried counts the slots that the executor has already tried, which it skips after a backtrack. ackers counts the ackers that were put
+	// into the executor's new worker with it, which a backtrack removes too.
 	tried, ackers int
 }
 
@@ -43,19 +45,22 @@ type search struct {
 	approach
 	job *job
 	// sequence lists the unplaced executors in the order in which they are placed, and at is the current position in it. The executors from
-	// position firstAcker on are ackers. bound counts the leading ackers that have already been placed along with other executors.
+	// position firstAcker on are ackers. Each new worker takes some of them ahead of their turn, and bound counts the ackers so placed.
 	sequence              []int
 	steps                 []step
 	at, firstAcker, bound int
-	// offers counts the slots that the current call of placeCurrent has come across, so that it can skip the slots that were tried before a
+	// offers counts the slots that the current executor has come across in this try, so that it can skip as many as it had tried before a
 	// backtrack.
 	offers int
 
-	// own lists the groups that have or had executors of the topology during this search.
+	// own lists the supervisors, hosts and racks, and the cluster, that have or had executors of the topology during this search. A ranking
+	// begins with them, and their counts of executors are reset when the search ends.
 	own []*group
-	// favored lists the supervisors that are tried before the ranked supervisors, and shunned lists the supervisors that are tried last.
+	// favored lists the supervisors on the hosts that the topology's conf favors, which are tried before all others. shunned lists those
+	// that are tried last: the supervisors on unfavored hosts, then the slow ones, and then the blacklisted ones.
 	favored, shunned []*group
-	// rankedFor is the component for which the supervisors are ranked, or nil. stale is true if the supervisors must be ranked again.
+	// rankedFor is the component for whose needs the supervisors are ranked: generic resources that it does not need count against a
+	// supervisor. nil ranks for no particular component. stale is true if the supervisors must be ranked again before the next executor.
 	rankedFor *component
 	stale     bool
 	// ring holds the supervisors among which the round-robin strategy takes turns, and turn is the index of the next supervisor.
@@ -101,8 +106,8 @@ func (l *ledger) now() time.Duration {
 	return l.cfg.Clock()
 }
 
-// listSupervisors fills s.favored and s.shunned from the hosts that the topology's conf favors or disfavors. A slow or blacklisted
-// supervisor comes last, even if its host is favored.
+// listSupervisors lists the supervisors that the search tries first (s.favored) and last (s.shunned), from the hosts that the topology's
+// conf names as favored and unfavored. A slow or blacklisted supervisor comes last, even if its host is favored.
 func (s *search) listSupervisors() {
 	for _, n := range s.lastResort {
 		n.listed = true
@@ -143,14 +148,15 @@ func (l *ledger) exclusive(j *job, n *group) bool {
 	return !slices.ContainsFunc(l.slots[n.node.first:n.node.end], func(s slot) bool { return s.owner != -1 && s.owner != j.index })
 }
 
-// rank discards the current ranking of the supervisors, so that the next walk ranks them again for component c.
+// rank discards the order in which the search tries the supervisors, so that it is computed again, when next needed, from their current
+// free resources and the needs of component c.
 func (s *search) rank(c *component) {
 	s.rankings++
 	s.rankedFor, s.stale = c, false
 	if s.job.strategy == oldDefaultStrategy {
 		s.rankedFor = nil
 	}
-	if len(s.favored) > 0 && len(s.root.children) > 1 { // Rank the racks now, before executors on favored supervisors change their keys.
+	if len(s.favored) > 0 && len(s.root.children) > 1 { // Rank the racks now, before placements on favored hosts change their order.
 		s.beginRanking(s.root)
 		s.completeRanking(s.root)
 	}
@@ -161,14 +167,14 @@ func (s *search) eachSupervisor(visit func(*group) bool) bool {
 	return slices.ContainsFunc(s.favored, visit) || s.walk(s.root, visit) || slices.ContainsFunc(s.shunned, visit)
 }
 
-// run places the executors one after another, with backtracking, and reports whether it has placed all of them within the limits on search
-// states and time.
+// run places the executors one after another, with backtracking, and reports whether it has placed all of them within the limits on tried
+// placements and time.
 func (s *search) run() bool {
 	limit := s.job.maxStates
 	if s.cfg.MaxStates > 0 {
 		limit = min(limit, s.cfg.MaxStates)
 	}
-	if len(s.sequence) >= limit { // Storm refuses a topology with more executors than search states; gust raises the limit instead.
+	if len(s.sequence) >= limit { // Storm refuses more executors than the limit on tried placements; gust raises the limit instead.
 		limit += len(s.sequence)
 	}
 	for s.at < len(s.sequence) {
@@ -188,7 +194,8 @@ func (s *search) run() bool {
 	return true
 }
 
-// isBound reports whether a position in the sequence holds an acker that was already placed along with another executor.
+// isBound reports whether the executor at a position in the order of placement is an acker that was already put into a new worker ahead of
+// its turn, so that the search skips it.
 func (s *search) isBound(position int) bool {
 	return position >= s.firstAcker && position < s.firstAcker+s.bound
 }
@@ -228,8 +235,8 @@ func (s *search) fitsAnywhere(it *item) bool {
 	return false
 }
 
-// slotsFor returns the slots of supervisor n that were vacant when the search began, or nil if the executor cannot run on the supervisor.
-// The result is valid until the next call.
+// slotsFor returns the slots of supervisor n that the search may try for an executor: those that were vacant when the search began, with
+// the slots of evicted workers last. It returns nil if the executor cannot run on the supervisor. The result is valid until the next call.
 func (s *search) slotsFor(it *item, n *group) []slotRef {
 	s.scratch = s.scratch[:0]
 	unfit := (n.node.noJava || s.job.noRelease[n.node.id]) && it.engine == "" && s.job.flow == nil
@@ -250,7 +257,8 @@ func (s *search) slotsFor(it *item, n *group) []slotRef {
 	return s.scratch
 }
 
-// accepts reports whether an executor fits on a slot and also stays within the search's limits maxFetch and maxWorkers.
+// accepts reports whether an executor fits on a slot, and also stays within the search's limits on the topology's workers and on the lost
+// state that one supervisor must fetch.
 func (s *search) accepts(it *item, slot slotRef) bool {
 	fetching := s.workers[slot].node.fetching
 	if s.maxFetch > 0 && it.state.Lost > 0 && fetching > 0 && fetching+int64(it.state.Lost) > s.maxFetch {

@@ -48,12 +48,12 @@ type Supervisor struct {
 	// NoJava is true if the supervisor cannot start Java workers. It still gets Java workers if no supervisor can start them, so that the
 	// failed launch shows the cause to the user.
 	NoJava bool
-	// Layout is the version of the replication protocol that the supervisor runs. The supervisor can host only keyed states with the same
-	// layout. 0 means that it can host any state.
+	// Layout is the version of the replication protocol that the supervisor runs. The supervisor can host only keyed states that
+	// supervisors of the same version store. 0 means that it can host any state.
 	Layout int
 	// Rack is the rack of the supervisor's host, or "" for the default rack.
 	Rack string
-	// Resources holds the supervisor's capacity of each resource, under the names of SupervisorInfo.resources_map.
+	// Resources holds the supervisor's capacity of each resource, by the name that the supervisor registers, such as "memory.mb".
 	Resources map[string]float64
 	// Reserved lists the parts of Resources that no new executor may get, such as the memory that keyed state occupies.
 	Reserved []topology.Request
@@ -74,8 +74,8 @@ type Topology struct {
 	// LackingRelease holds the ids of the supervisors that get no Java workers of the topology, because they lack the topology's release of
 	// Storm or its version of field state.
 	LackingRelease map[string]bool
-	// Moves is true if non-Java executors may have been migrated individually. Their slots are then kept even
-	// if they are unevenly filled or outnumber Workers.
+	// Moves is true if non-Java executors may have been migrated individually. Their slots are then kept even if they are unevenly filled
+	// or outnumber the requested workers, so that a pass does not undo the migrations.
 	Moves bool
 	// Current is the topology's assignment as Nimbus last wrote it, in any order. It is empty if the topology has no assignment.
 	Current []Current
@@ -88,13 +88,14 @@ type Topology struct {
 	States map[Executor]State
 	// Spread lets the topology use more slots than Workers while it recovers large states from a lost supervisor.
 	Spread Spread
-	// Demand describes the topology's resource requests to the resource-aware scheduler, which ignores Workers and Moves.
+	// Demand describes the topology's resource requests. Only the resource-aware scheduler places executors by them, and it ignores the
+	// fields Workers and Moves.
 	Demand *Demand
-	// Tracking marks the spouts and ackers, because restarting them loses the pending tuple trees. Only KeepWorkers reads the field, and
-	// prefers to keep the workers that run these executors.
+	// Tracking marks the spouts and ackers, whose restart loses the pending tuple trees. When KeepWorkers limits the restarts of a
+	// rebalance, it prefers to keep the workers that run these executors. Nothing else reads the field.
 	Tracking map[Executor]bool
-	// Ending lists the slots whose workers are shutting down, or must restart even if their executors stay. Only KeepWorkers reads the
-	// field, and prefers other slots for new workers.
+	// Ending lists the slots whose workers are shutting down, or must restart even if their executors stay. When KeepWorkers chooses the
+	// ports after a rebalance, it prefers other slots, so that a new worker need not wait. Nothing else reads the field.
 	Ending []Slot
 	// Dataflow is nil unless the topology is a dataflow.
 	Dataflow *Dataflow
@@ -149,7 +150,7 @@ type Outcome struct {
 	// EvictedBy is the id of the more important topology that has evicted this topology in this pass, or "". The evicted topology may have
 	// been placed again on other slots.
 	EvictedBy string
-	// Stuck is true if the rebalance of a dataflow has found no room for its tasks, so the tasks keep their old slots.
+	// Stuck is true if the rebalance of a dataflow has found no room for the tasks of a replica, so these tasks keep their old slots.
 	Stuck bool
 	// Returned is true if this pass has moved executors back to the supervisor that stores their large states (State.Holder).
 	Returned bool
@@ -175,7 +176,7 @@ func Schedule(in Input) (Output, error) {
 	for i := range p.plans {
 		p.regroup(int32(i))
 	}
-	p.reclaimSurplus() // This follows regroup, which would otherwise move executors back to the slots that are freed here.
+	p.reclaimSurplus() // This must follow the return of executors to their large states, which could refill the slots freed here.
 	switch in.Kind {
 	case Even:
 		p.placeAll()

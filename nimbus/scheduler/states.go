@@ -17,7 +17,7 @@ type State struct {
 	Lost uint64
 	// Layout is the Supervisor.Layout of the supervisors that store the states. 0 means that any supervisor can host the states.
 	Layout int
-	// Large is true if copying the states to another supervisor would take long; see large_states.go.
+	// Large is true if copying the states to another supervisor would take long, so that the scheduler avoids moving the executor.
 	Large bool
 	// Holder is the id of the primary that stores the large states, and on which the executor should therefore run. It is "" if the
 	// executor is tied to no supervisor.
@@ -35,7 +35,8 @@ type Spread struct {
 
 func (plan *topologyPlan) state(e int) State { return plan.states[plan.executors[e]] }
 
-// layouts returns the layouts of a topology's states in ascending order, or just 0 if no state has one.
+// layouts returns the distinct layouts of a plan's states in ascending order. If any supervisor can host all the states, the only entry is
+// 0.
 func (plan *topologyPlan) layouts() []int {
 	var all []int
 	for e := range plan.executors {
@@ -53,8 +54,8 @@ func (plan *topologyPlan) layouts() []int {
 // fits reports whether the node can host a keyed state with the given layout.
 func (n *node) fits(layout int) bool { return layout == 0 || n.layout == 0 || n.layout == layout }
 
-// room returns the number of free slots on the nodes that can host states of a layout. idle counts how many of these nodes are not slow and
-// have no state to fetch yet.
+// room returns the number of free slots on the nodes that can host states of a layout. idle counts the nodes with such a slot that are not
+// slow and have no state to fetch yet, and so could speed up a recovery.
 func (p *pass) room(layout int) (slots, idle int) {
 	for i := range p.nodes {
 		if n := &p.nodes[i]; n.free > 0 && n.fits(layout) {
@@ -102,7 +103,8 @@ func (plan *topologyPlan) waiting() map[int][]int {
 }
 
 // placeStateful places the unplaced executors of plan i, which has keyed state and may take n more slots. The executors of each layout get
-// a share of the n slots in proportion to their number, and at least one slot. Large lost states may get extra slots; see Spread.
+// a share of the n slots in proportion to their number, and at least one slot. Executors with much lost state may get extra slots, so that
+// more supervisors fetch it in parallel.
 func (p *pass) placeStateful(i int32, n int) {
 	plan := &p.plans[i]
 	groups := plan.waiting()
@@ -132,8 +134,9 @@ func (p *pass) placeStateful(i int32, n int) {
 	}
 }
 
-// bySize sorts a group of executors by the bytes that they must fetch, largest first, and returns the sizes in that order. If Spread.Above
-// is 0 or covers the total, bySize keeps the order and returns only zeros.
+// bySize sorts the executors whose indices are in group by the bytes of lost state that they must fetch, largest first, and returns the
+// sizes in that order. If one worker may fetch the total (Spread.Above), sizes do not matter, so bySize keeps the order and returns only
+// zeros.
 func (plan *topologyPlan) bySize(group []int) []uint64 {
 	sizes, sum := make([]uint64, len(group)), uint64(0)
 	for _, e := range group {
@@ -149,7 +152,8 @@ func (plan *topologyPlan) bySize(group []int) []uint64 {
 	return sizes
 }
 
-// surplus returns how many extra slots plan i may take without exceeding Spread.Most or taking slots that any plan still needs.
+// surplus returns how many extra slots plan i may take to recover lost states faster, without exceeding the topology's limit of workers
+// (Spread.Most) or taking slots that any plan still needs.
 func (p *pass) surplus(i int32) int {
 	plan := &p.plans[i]
 	free, own := p.free, 0
@@ -166,9 +170,9 @@ func (p *pass) surplus(i int32) int {
 	return free
 }
 
-// receiversFor returns how many workers, between least and most, should fetch states of the given sizes, which are in descending order. It
-// adds workers only while some worker would fetch more than enough bytes, and only if that shortens the longest fetch by more than an
-// eighth.
+// receiversFor returns how many workers, between least and most, should fetch lost states of the given sizes, which are in descending
+// order. enough is the number of bytes that one worker may fetch. Workers are added only while some worker would fetch more, and only if
+// that shortens the longest fetch by more than an eighth.
 func receiversFor(sizes []uint64, enough uint64, least, most int) int {
 	best := least
 	_, longest := deal(sizes, best)
@@ -198,8 +202,9 @@ func deal(sizes []uint64, n int) (to []int, longest uint64) {
 	return to, slices.Max(bytes)
 }
 
-// nextReceivers returns n free slots for workers that must fetch states of a layout. It prefers the node with the fewest fetches for any
-// topology, and then the node with the most free slots. n must not exceed the number of free slots for the layout.
+// nextReceivers returns n free slots for workers that must fetch states of a layout. It prefers nodes that are not slow, then the node to
+// which this pass has given the fewest such workers of any topology, and then the node with the most free slots. n must not exceed the
+// number of free slots for the layout.
 func (p *pass) nextReceivers(n, layout int) []slotRef {
 	order := p.bySpace()
 	given := make([]int32, len(p.nodes))
@@ -219,7 +224,7 @@ func (p *pass) nextReceivers(n, layout int) []slotRef {
 }
 
 // receivesBefore reports whether n is a better node than other for a worker that must fetch state. A node that is not slow is better than a
-// slow node, and otherwise the node with fewer fetches is better.
+// slow node, and otherwise the node to which this pass has given fewer such workers is better.
 func (n *node) receivesBefore(other *node) bool {
 	if n.slow != other.slow {
 		return other.slow

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes back the workers that a Spread has added, when another topology needs their slots.
+// This file takes back the extra workers that a topology got for recovering lost states, when another topology needs their slots.
 
 package scheduler
 
@@ -9,14 +9,14 @@ import (
 	"slices"
 )
 
-// reclaimSurplus frees the extra workers that a Spread has added, as far as other topologies lack slots. The executors of a freed worker
-// join another worker of their topology.
+// reclaimSurplus frees the workers that topologies with keyed state have beyond their request, as far as other topologies lack slots. The
+// executors of a freed worker join another worker of their topology.
 func (p *pass) reclaimSurplus() {
 	short := -p.free
 	for i := range p.plans {
 		short += p.plans[i].lacking()
 	}
-	if short <= 0 || p.heldBack() { // A slot whose worker has died is free again in the next pass.
+	if short <= 0 || p.heldBack() { // A withheld slot is free in the next pass, and may end the shortage.
 		return
 	}
 	for i := range p.plans {
@@ -26,7 +26,8 @@ func (p *pass) reclaimSurplus() {
 	}
 }
 
-// hasSurplus reports whether a topology with keyed state has more workers than it asked for, and is not being recovered or drained.
+// hasSurplus reports whether a plan with keyed state can give up a worker: it has more workers than it asked for, all its executors are
+// placed, no worker is on an absent or blacklisted supervisor, and its states do not differ in layout.
 func (p *pass) hasSurplus(plan *topologyPlan) bool {
 	unsettled := func(s slotRef) bool { return p.slots[s].node < 0 || p.nodes[p.slots[s].node].barred }
 	return plan.stateful && plan.requested > 0 && len(plan.used) > plan.requested && plan.unplaced == 0 &&

@@ -14,7 +14,7 @@ import (
 // round of placement decisions.
 type Avoidance struct {
 	aside map[Subject]Case
-	// known caches the results of Mark, because many states use the same list of hosts.
+	// known caches the candidate lists that Mark has returned, because many states have the same hosts, primary and number of replicas.
 	known map[markKey][]replica.Candidate
 }
 
@@ -38,12 +38,12 @@ func NewAvoidance(cases []Case) *Avoidance {
 	return a
 }
 
-// Mark returns the candidates in live, with the sick hosts marked, for a state that has the given primary and number of replicas. It does
-// not modify live. The receiver may be nil.
+// Mark returns a copy of live, the candidate replica hosts, with flags that keep one state's replicas off the hosts that are set aside, or
+// whose link from primary is. replicas is the number that the state needs. If the receiver is nil, Mark returns live itself.
 //
-// A host that is set aside is marked Full, so it gets no new replicas. If the host blocks commits, it is also marked Blocking, so that
-// commits go on without it. A host that still works is marked only if enough other hosts remain, because a slow replica is better than no
-// replica. An evicted host is also marked Suspect, so that no task waits for it.
+// A host that blocks commits is marked Full (it gets no new replicas) and Blocking (commits go on without it). A host that still works is
+// marked Full only if it is not the primary and enough other hosts remain, because a slow replica is better than none. Neither flag is set
+// if the primary runs an older release. A host whose executors must start elsewhere is marked Suspect, so that no task waits for it.
 func (a *Avoidance) Mark(live []replica.Candidate, primary replica.Peer, replicas int) []replica.Candidate {
 	if a == nil || len(live) == 0 {
 		return live
@@ -56,7 +56,8 @@ func (a *Avoidance) Mark(live []replica.Candidate, primary replica.Peer, replica
 }
 
 func (a *Avoidance) mark(live []replica.Candidate, primary replica.Peer, replicas int) []replica.Candidate {
-	// A primary of an older release cannot replace a full host without first giving up the replica there, so no host is marked Full for it.
+	// A primary of an older release gives up its replica on a host that is marked Full before a replacement exists. Hosts that are set
+	// aside are therefore not marked Full for that primary.
 	legacy := slices.ContainsFunc(live, func(c replica.Candidate) bool { return c.Peer == primary && c.Legacy })
 	marked := slices.Clone(live)
 	var working []int

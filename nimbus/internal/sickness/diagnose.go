@@ -16,13 +16,14 @@ const (
 	// A disk or a replica host is slow if its latency is at least slowFloor, and at least slowFactor times the usual (median) latency.
 	slowFloor  = 200 * time.Millisecond
 	slowFactor = 8
-	// strainedAfter is the delay from which a disk counts as strained. A strained disk explains why primaries wait for its host, and counts
-	// towards a fault that all disks share.
+	// strainedAfter is the duration of a synced write from which a disk counts as strained. Waits that a strained disk explains are not
+	// blamed on the primary's network. If most disks are strained, the cause is taken to be shared, and no further host is set aside.
 	strainedAfter = 1500 * time.Millisecond
 	// linkMargin is added to the failure detector's timeout before a silent link counts as a fault, so that a dead host is declared lost
 	// before its links are blamed.
 	linkMargin = 500 * time.Millisecond
-	// slowestBytesPerMilli is the rate of the slowest network that counts as healthy, 8 Mbit/s.
+	// slowestBytesPerMilli is the rate of the slowest network that counts as healthy, 8 Mbit/s. The time that a primary's pending changes
+	// need at this rate is not blamed on its network.
 	slowestBytesPerMilli = 1000
 )
 
@@ -52,7 +53,8 @@ func (k Kind) String() string {
 // SlowNetwork, which delays all commits of a primary and is treated like an outage.
 func (k Kind) AllowsCommits() bool { return k == SlowDisk || k == SlowLink }
 
-// mustPersist reports whether this kind of fault counts only after it has lasted for slowAfter.
+// mustPersist reports whether this kind of fault is a slow disk, link or network, which counts only after it has lasted for slowAfter, so
+// that a brief spike is ignored.
 func (k Kind) mustPersist() bool { return k.AllowsCommits() || k == SlowNetwork }
 
 // Subject identifies the host or link that has a fault. If From is set, the fault concerns only the requests of the primary From to Host.
@@ -61,8 +63,9 @@ type Subject struct{ Host, From string }
 // Fault describes what is wrong with a host or link.
 type Fault struct {
 	Kind Kind
-	// Took is how long the disk or link has been unresponsive, or its latency if it is only slow. For a slow disk or link, Usual is the
-	// latency with which Took was compared.
+	// Took is how long the disk, link or network has been unresponsive, or its latency if it is only slow. For a slow one, Usual is the
+	// latency with which Took was compared: the median of the cluster's disks, the median of the primary's other links, or, for a network,
+	// the delay of the slowest disk involved.
 	Took, Usual time.Duration
 	// Dir is the directory on the faulty disk, and Error is the error that the disk returned, if any. Both are empty for network faults.
 	Dir, Error string
@@ -72,7 +75,8 @@ type Fault struct {
 type Cluster struct {
 	// Supervisors lists the live supervisors. Hosts lists the live supervisors that are registered as replica hosts.
 	Supervisors, Hosts []string
-	// Replaced lists the supervisors that had a case at the previous assessment, and that no commit needs any longer.
+	// Replaced lists the supervisors that had a fault or were on probation at the previous assessment, and that no commit needs any longer.
+	// Those that are set aside and still block commits do not count towards the limit on hosts that are set aside.
 	Replaced []string
 	// Timeout is the failure detector's current timeout, which is longer in an overloaded cluster.
 	Timeout time.Duration
@@ -144,12 +148,13 @@ func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fa
 		return fault, true
 	}
 	sync := millis(disk.SyncMillis)
-	allCrawl := min(sync, usual) >= strainedAfter // If most disks are this slow, the fault is reported, but isGeneral keeps work from moving.
+	allCrawl := min(sync, usual) >= strainedAfter // If most disks are very slow, each is reported although none stands out.
 	return Fault{Kind: SlowDisk, Took: sync, Usual: usual, Dir: disk.Dir}, allCrawl || isSlow(sync, usual)
 }
 
-// diagnoseNetwork returns a fault of a primary's own network if the primary waits for all its active replica hosts, at least two, and
-// neither the size of its changes nor a slow disk explains the waits.
+// diagnoseNetwork returns a fault of a primary's own network (CutOff or SlowNetwork), and whether there is one. There is if the primary
+// waits too long for every replica host to which it sends changes, at least two, and neither the size of the changes nor a slow disk
+// explains the waits.
 func (e evidence) diagnoseNetwork(report monitor.Symptoms, contacts []monitor.Contact) (Fault, bool) {
 	var transfer time.Duration
 	var waits, latencies []time.Duration
@@ -179,8 +184,8 @@ func diskDelay(report monitor.Symptoms) time.Duration {
 	return millis(max(report.Disk.SyncMillis, report.Disk.StalledMillis, monitor.UsualSyncMillis))
 }
 
-// diagnoseLink returns the fault of the link from a primary to the replica host in c, and whether there is a fault. all lists the primary's
-// contacts, whose latencies show what is usual.
+// diagnoseLink returns the fault (SilentLink or SlowLink) of the link from a primary to the replica host that c describes, and whether
+// there is a fault. all describes every replica host of the primary; the others' median latency is the standard for slowness.
 func (e evidence) diagnoseLink(c monitor.Contact, all []monitor.Contact) (Fault, bool) {
 	wait := min(millis(max(c.WaitMillis, c.UnreachableMillis)), e.hostFor[c.Supervisor])
 	if wait >= e.Timeout+linkMargin {
@@ -203,7 +208,8 @@ func (e evidence) diagnoseLink(c monitor.Contact, all []monitor.Contact) (Fault,
 	return Fault{Kind: SlowLink, Took: latency, Usual: usual}, isSlow(latency, usual)
 }
 
-// contactsOf returns a report's entries about other supervisors that are currently replica hosts.
+// contactsOf returns the waits and latencies that a supervisor has reported for other supervisors, limited to those that are replica hosts
+// now.
 func (e evidence) contactsOf(report monitor.Symptoms) []monitor.Contact {
 	return slices.DeleteFunc(slices.Clone(report.Contacts), func(c monitor.Contact) bool {
 		_, isHost := e.hostFor[c.Supervisor]
@@ -221,7 +227,8 @@ func (e evidence) usualSync() time.Duration {
 }
 
 // isGeneral reports whether more than half of the supervisors have a fault, or a disk that begins to stall. The cause is then something
-// that the supervisors share, and moving work would only add to the load. The supervisors in retired (see retiredAmong) do not count.
+// that the supervisors share, and moving work would only add to the load. retired holds the sick supervisors that have already been
+// replaced, which are left out of the count.
 func (e evidence) isGeneral(faults map[Subject]Fault, retired map[string]bool) bool {
 	affected := 0
 	for node, report := range e.reports {

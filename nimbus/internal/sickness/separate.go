@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// freeMoves is the number of times that a topology's workers may move without a pause. If these moves have not helped, the fault is
-	// wider than one link, and the pause before each further move doubles from firstProbation up to maxProbation.
+	// freeMoves is how often a topology's workers may move without a pause to escape stuck connections. If these moves have not helped, the
+	// fault is wider than one link, and the pause before each further move doubles from firstProbation up to maxProbation.
 	freeMoves = 2
-	// moveSettles is the time allowed for carrying out a move. During this time, reports may still describe the former placement.
+	// moveSettles is the time allowed for moving executors off a supervisor after a stuck connection. No further move starts during this
+	// time, because reports may still describe the former placement.
 	moveSettles = 5 * time.Second
 	// separationKept is how long a separation is remembered after it has ended. During this time, the supervisor that the workers have left
 	// is the last choice for new workers.
@@ -35,16 +36,19 @@ type Link struct {
 // supervisor Leaves move elsewhere, and the executors on the supervisor Stays remain.
 type Separation struct {
 	Topology, Leaves, Stays string
-	// Since is when the separation was diagnosed, and Seen is when it was last observed. Moved is when the executors on Leaves were last
-	// told to move.
+	// Since is when the separation was diagnosed; it starts again if the fault returns after more than a minute. Seen is when the fault was
+	// last observed. Moved is when the executors were last told to leave the supervisor Leaves.
 	Since, Seen, Moved time.Time
-	// Moves counts the moves made because of this separation. The count starts again once the fault has been absent for a minute.
+	// Moves counts how often executors were told to move because of this separation, so that repeated moves can be spaced out. The count
+	// starts again once the fault has been absent for a minute.
 	Moves int
-	// BlocksLoad is copied from the stuck Link that last determined Leaves and Stays.
+	// BlocksLoad is true if the stuck connection is not between workers, but from a primary on the supervisor Leaves to the supervisor
+	// Stays, the only host from which the primary can load its state.
 	BlocksLoad bool
 }
 
-// IsMoving reports whether the last move is still under way, so that the executors that were on Leaves must start elsewhere.
+// IsMoving reports whether the executors on the supervisor Leaves were told to move so recently that the move is still under way. They must
+// then start on another supervisor.
 func (s Separation) IsMoving(now time.Time) bool { return now.Sub(s.Moved) < moveSettles }
 
 func (s Separation) mayMove(now time.Time) bool {
@@ -54,10 +58,12 @@ func (s Separation) mayMove(now time.Time) bool {
 // Separator remembers the separations from one assessment to the next. Its zero value is ready, and it is not safe for concurrent use.
 type Separator struct{ byTopology map[string]Separation }
 
-// Assess updates the separations from the stuck links, and returns them sorted by topology. timeout is the failure detector's timeout.
+// Assess updates the separations from the stuck connections in links, and returns them sorted by topology, including those that have ended
+// recently. timeout is the failure detector's timeout.
 //
-// A link counts only after 1.5 times the timeout, so that a lost or sick host is found first. A topology moves off one host at a time, and
-// leaves the host that has stuck links to the most other hosts.
+// A connection between workers counts only after 1.5 times the timeout, so that a lost or sick host is found first. A connection that keeps
+// a primary from loading its state counts at once. A topology moves off one host at a time, and leaves the host that has stuck connections
+// to the most other hosts.
 func (r *Separator) Assess(links []Link, timeout time.Duration, now time.Time) []Separation {
 	if r.byTopology == nil {
 		r.byTopology = map[string]Separation{}
@@ -89,7 +95,8 @@ func (r *Separator) Assess(links []Link, timeout time.Duration, now time.Time) [
 	return slices.SortedFunc(maps.Values(r.byTopology), func(a, b Separation) int { return cmp.Compare(a.Topology, b.Topology) })
 }
 
-// observed returns the separation updated for the stuck link l, and starts a move off l.From if another move is allowed by now.
+// observed returns the separation after the stuck connection l was seen at time now. It starts a move of the executors off l.From, unless
+// the previous move is still under way or the pause between repeated moves has not passed.
 func (s Separation) observed(l Link, now time.Time) Separation {
 	if now.Sub(s.Seen) > firstProbation {
 		s = Separation{Topology: l.Topology, Since: now}

@@ -16,12 +16,13 @@ import (
 const (
 	// ReportTTL is how long a supervisor's report stays valid. A supervisor repeats its report every second.
 	ReportTTL = 4 * time.Second
-	// minTimeout is the lower bound for the detection timeout, because a healthy disk under load may take seconds for a sync.
+	// minTimeout is the least time for which a disk or link must be unresponsive to count as faulty, even if the failure detector's timeout
+	// is shorter, because a healthy disk under load may take seconds for a sync.
 	minTimeout = 5 * time.Second
 	// slowAfter is how long a disk, link or network must be slow without a break before the slowness counts as a fault.
 	slowAfter = 20 * time.Second
-	// firstProbation is how long a host or link stays set aside after its fault has ended. Each relapse doubles this probation, up to
-	// maxProbation.
+	// firstProbation is how long a host or link stays set aside after its fault has ended. The probation doubles, up to maxProbation, each
+	// time that a relapse sets the host or link aside anew. A relapse during the probation only restarts it.
 	firstProbation = time.Minute
 	maxProbation   = 32 * time.Minute
 	// forgetAfter is how long a host or link must be healthy before a new fault no longer counts as a relapse.
@@ -32,14 +33,16 @@ const (
 type Case struct {
 	Subject
 	Fault
-	// Since is when the fault was diagnosed.
+	// Since is when the fault was diagnosed. A relapse while the host or link is still set aside keeps the earlier time; any other relapse
+	// sets a new time.
 	Since time.Time
 	// Until is zero while the fault lasts. After the fault has ended, Until is the end of the probation.
 	Until time.Time
 	// Aside is true if the host gets no new replicas, or, for a link, no new replicas from the primary From. It is false if too many other
 	// hosts or links are already set aside or sick.
 	Aside bool
-	// Evicted is true if the host's executors are to start elsewhere.
+	// Evicted is true if the host's executors are to start elsewhere, because the host itself, not just a link to it, is set aside with a
+	// lasting fault that blocks commits.
 	Evicted bool
 }
 
@@ -53,7 +56,7 @@ func (c Case) Blocks() bool { return c.Lasts() && !c.Kind.AllowsCommits() }
 type history struct {
 	Case
 	seen     time.Time // when the fault was last observed
-	setAside int       // how often the subject has been set aside
+	setAside int       // how often the host or link has been set aside, which lengthens its probation
 }
 
 func (h *history) probation() time.Duration {
@@ -89,8 +92,8 @@ func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time
 	}
 	faults := t.persistent(e.diagnose(), now)
 	for subject, fault := range faults {
-		// Restart the host's clock while its disk is stalled, so that the waits for the disk are not blamed on the host's links once the
-		// disk has recovered.
+		// Waits for a host count only from the time in hostSince. Reset that time while the host's disk is stalled, so that the waits for
+		// the disk are not blamed on the host's links once the disk has recovered.
 		if _, isHost := t.hostSince[subject.Host]; isHost && subject.From == "" && fault.Kind == StalledDisk {
 			t.hostSince[subject.Host] = now
 		}
@@ -109,8 +112,8 @@ func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time
 	return cases
 }
 
-// retiredAmong returns the retired hosts: the hosts that are set aside, still cannot work, and have been replaced. Like dead hosts, they do
-// not count towards the limits on how many hosts may be set aside.
+// retiredAmong returns the hosts of the cases in open that are set aside, still block commits, and are in replaced, which lists the hosts
+// that no commit needs any longer. Like dead hosts, they do not count towards the limits on how many hosts may be set aside.
 func retiredAmong(open []*history, replaced []string) map[string]bool {
 	retired := map[string]bool{}
 	for _, h := range open {
@@ -121,7 +124,8 @@ func retiredAmong(open []*history, replaced []string) map[string]bool {
 	return retired
 }
 
-// followHosts updates t.hostSince, which holds the time since which each supervisor in hosts has been a replica host without a break.
+// followHosts records since when each supervisor in hosts has been a replica host without a break, and forgets all others. Reported waits
+// for a host count only from that time, so that its downtime is not taken for a fault.
 func (t *Triage) followHosts(hosts []string, now time.Time) {
 	known := func(node string) bool { return !t.hostSince[node].IsZero() }
 	if len(hosts) == len(t.hostSince) && !slices.ContainsFunc(hosts, func(node string) bool { return !known(node) }) {
@@ -151,7 +155,7 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 		}
 		slowSince[subject] = since
 		h := t.histories[subject]
-		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits() // A slow network causes an eviction, so it must last for slowAfter again.
+		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits() // A slow network moves executors, so a relapse must last too.
 		if now.Sub(since) < slowAfter && !relapses {
 			delete(faults, subject)
 		}
@@ -160,7 +164,8 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 	return faults
 }
 
-// update records the current faults in the histories. It returns the histories whose fault or probation still lasts, the most urgent first.
+// update records the current faults, starts the probation of each host or link whose fault has ended, and ends expired probations. It
+// returns the records of the hosts and links that are faulty or on probation, the most urgent first.
 func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now time.Time) []*history {
 	if t.histories == nil {
 		t.histories = map[Subject]*history{}
@@ -185,8 +190,8 @@ func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now tim
 			h.Until = h.seen.Add(h.probation())
 		}
 		over := !h.Lasts() && !now.Before(h.Until)
-		// The probation ends early for a host that has restarted or was lost. It also ends for a link whose wait turns out to be caused by
-		// a fault of the primary or of the replica host.
+		// A host or link is no longer set aside if the host is not alive. A link's probation also ends early if its primary is not alive,
+		// or if either end now has a fault of its own, which explains the link's wait.
 		gone := !alive[h.Host]
 		if h.From != "" && !h.Lasts() {
 			_, ofPrimary := faults[Subject{Host: h.From}]
@@ -206,8 +211,8 @@ func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now tim
 	return open
 }
 
-// rank returns the priority with which the subject is set aside, where 0 is the highest. Faults that block commits come first, then other
-// lasting faults, and then probations. Within each class, the subjects that are already set aside come first.
+// rank returns the priority with which a host or link is set aside when not all can be, where 0 is the highest. Faults that block commits
+// come first, then other lasting faults, and then probations. Within each class, those that are already set aside come first.
 func (h *history) rank() int {
 	rank := 4
 	switch {
@@ -222,11 +227,12 @@ func (h *history) rank() int {
 	return rank
 }
 
-// choose decides which of the histories in open, the most urgent first, are set aside. It keeps within these limits:
+// choose decides which hosts and links are set aside. open lists those that are faulty or on probation, the most urgent first. The limits
+// are:
 //
 //   - At most a third of the supervisors are set aside, or one supervisor in a cluster of two.
 //   - A primary avoids at most half of the other supervisors, including the hosts that are set aside for all primaries.
-//   - During a general fault, which affects most supervisors (see isGeneral), no further host or link is set aside.
+//   - If general is true, most supervisors have a fault, and no further host or link is set aside.
 func choose(open []*history, supervisors int, general bool) {
 	set := func(h *history, fits bool) bool {
 		allowed := h.Aside || !general
@@ -252,7 +258,7 @@ func choose(open []*history, supervisors int, general bool) {
 	links := map[string]int{}
 	for _, h := range open {
 		taken := hosts
-		if h.Blocks() { // A blocking link takes precedence over set-aside hosts that still work; see Avoidance.Mark.
+		if h.Blocks() { // Set-aside hosts that still work can take replicas if need be, so they do not count against a blocking link.
 			taken = blockingHosts
 		}
 		if h.From != "" && set(h, taken+links[h.From] < supervisors/2) {
