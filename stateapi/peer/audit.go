@@ -33,7 +33,7 @@ import (
 const (
 	// auditsAtOnce is how many tasks are compared with their records at the same time.
 	auditsAtOnce = 16
-	// disputePause is the wait before the records of claimed states are read again.
+	// disputePause is the wait before a state whose data no record accounts for is audited again.
 	disputePause = 5 * time.Second
 	// surveyPause is the time between two audits of all states.
 	surveyPause = time.Hour
@@ -86,7 +86,7 @@ func (p *Peers) storeReady(ctx context.Context) error {
 	}
 }
 
-// requestAudit asks for an audit of one task.
+// requestAudit asks for a task's local data to be compared with its replica-set record in the background.
 func (p *Peers) requestAudit(name stateapi.Name) {
 	p.mu.Lock()
 	p.pendingAudits[name] = true
@@ -130,7 +130,7 @@ func (p *Peers) runAudits(ctx context.Context) {
 	}
 }
 
-// disputes returns the states whose data no record accounts for, and the states that have yet to be checked after a rollback.
+// disputes returns the states that must be audited again soon: the states whose data no record accounts for, and the unchecked states.
 func (k *ReplicaHost) disputes() map[stateapi.Name]bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -212,7 +212,8 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	return p.withdraw(ctx, name)
 }
 
-// newer returns the record that an audit stores: w, or stored itself if both have the same stamp, so that nothing is written.
+// newer returns the record that an audit stores: the freshly read record w, or the already stored record if both are the same version, so
+// that nothing is written.
 func newer(stored *replica.SetRecord, w replica.SetRecord) *replica.SetRecord {
 	if stored != nil && stored.Config.Stamp() == w.Config.Stamp() {
 		return stored
@@ -273,7 +274,7 @@ func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.SetRe
 		p.log.Warn("the cluster state does not account for a keyed state on this machine; it is kept and reported to Nimbus",
 			zap.Any("state", name), zap.String("history", held.Stamp.Name()), zap.Bool("primary", held.Primary))
 	}
-	p.wakeAuditor() // The auditor reads the record again after disputePause.
+	p.wakeAuditor() // The auditor then repeats this audit every disputePause, until the conflict is resolved.
 	held.Since = since
 	if p.Claims == nil {
 		return nil

@@ -14,7 +14,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// A kindBacklog request ends with the change that brings it to one of these limits. maxBacklogChanges keeps its head below framing.MaxHead.
+// A request that carries queued changes to a learner (kindBacklog) ends with the change that brings it to one of these limits.
+// maxBacklogChanges keeps the request's JSON head below framing.MaxHead.
 const maxBacklogChanges, maxBacklogBytes = 2048, 4 << 20
 
 // backlogEntry describes one change in a kindBacklog request. The request's body has the changes' parts in the same order.
@@ -24,8 +25,8 @@ type backlogEntry struct {
 	Size     int            `json:"size,omitempty"`
 }
 
-// backlogRequest returns a request for the first changes of a queue, or only for the first change if singly is set. The body has one part
-// for each change.
+// backlogRequest returns a request that sends a learner the first of the changes queued behind its snapshot. The body has one part for each
+// change. With singly, for hosts of an older release, the request has only the first change.
 func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly bool) (h head, body [][]byte) {
 	if q := queue[0]; singly || len(queue) == 1 {
 		return head{Kind: kindAppend, Task: def, Record: q.record, Items: []item{{Shard: shard, Previous: q.previous, Size: len(q.part)}}}, [][]byte{q.part}
@@ -38,7 +39,7 @@ func backlogRequest(def stateapi.Definition, shard int, queue []queued, singly b
 	return h, body
 }
 
-// sendBacklog sends a learner the queued changes of one pass of catchUp, in as few requests as the limits allow.
+// sendBacklog sends a learner the changes that have queued up behind its snapshot, in as few requests as the limits allow.
 func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *link, at replicaID, in *install, queue []queued) error {
 	for len(queue) > 0 {
 		if err := in.file.load(queue); err != nil {
@@ -52,10 +53,11 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *lin
 		} else if err != nil {
 			return err
 		}
-		clear(queue[:len(body)]) // frees the parts
+		clear(queue[:len(body)]) // frees the memory of the changes that were sent
 		queue = queue[len(body):]
 		t.noteProgress(func() {
-			// The last request counts as only one change for the throttle, so that the next pass is empty instead of only half as long.
+			// The throttle lets the client add one change for every two that the learner takes. The last request counts as only one change,
+			// so that the client adds hardly any, and the learner can finish catching up.
 			if in.progress = in.progress.taken(len(in.queue), time.Now()); len(queue) > 0 {
 				in.progress.sent += len(body) - 1
 			}

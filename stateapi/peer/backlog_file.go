@@ -12,11 +12,11 @@ import (
 	"github.com/gust-stream/gust/internal/disk/regularfile"
 )
 
-// defaultQueueMemory is how many bytes of changes one transfer queues in memory.
+// defaultQueueMemory is how many bytes of changes may queue in memory behind one snapshot. Further changes go into a file.
 const defaultQueueMemory = 32 << 20
 
-// backlogFile holds the parts of queued changes back to back. One goroutine at a time may add to it, while another loads what was added
-// before.
+// backlogFile holds, back to back, the parts of the changes that queue behind a snapshot and do not fit in memory. One goroutine at a time
+// may add to it, while another loads what was added before.
 type backlogFile struct {
 	dir  string
 	file *os.File

@@ -130,7 +130,8 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
 	k.saved = c.From
 	k.mu.Unlock()
-	if !k.filesMu.TryLock() { // see removeObsolete; the next checkpoint truncates the journal
+	// Files are being read, and waiting would block further readers. The next checkpoint truncates the journal instead.
+	if !k.filesMu.TryLock() {
 		return nil
 	}
 	defer k.filesMu.Unlock()
@@ -138,7 +139,7 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 }
 
 // oldest returns the journal position of the oldest part that the replica still needs, or the argument if the replica needs no earlier
-// part.
+// part. The journal may be truncated up to that position.
 func (s *hostedShard) oldest(none uint64) uint64 {
 	if first := s.spilled(); first < len(s.Tail) {
 		none = min(none, s.Tail[first].Position)
@@ -156,7 +157,8 @@ func (k *ReplicaHost) sweep() error {
 	if err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	k.obsolete = nil // the replay has listed files that may be gone; the directory shows which files exist
+	// The journal's replay has scheduled files for removal that may be gone already, so the list is rebuilt from the directory.
+	k.obsolete = nil
 	exists := map[string]bool{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), basePrefix) {
@@ -193,7 +195,8 @@ func (k *ReplicaHost) scheduleRemoval(name string) {
 	k.wakeCompactor()
 }
 
-// removeIfUnused schedules the removal of a request's new file, unless a replica now uses it.
+// removeIfUnused schedules the removal of the file that was written for a request (h.Base), unless a replica now uses it. That cleans up
+// after a request that failed or was refused.
 func (k *ReplicaHost) removeIfUnused(h head) {
 	k.mu.Lock()
 	t := k.tasks[h.Task.Name]

@@ -12,14 +12,16 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// urgencyPause is how often a chunk that waits for the bandwidth limit checks whether it has become urgent.
+// urgencyPause is how often a transfer that waits for the bandwidth limit checks whether it has become exempt from the limit, for example
+// because commits wait for it.
 const urgencyPause = 20 * time.Millisecond
 
-// upload is a kindInstall request whose frames are being sent. The host switches to the snapshot only on the last frame.
+// upload is a snapshot of a shard that is being sent to a replica host, as the frames of one kindInstall request. The host switches to the
+// snapshot only on the last frame.
 type upload struct {
 	ctx      context.Context //nolint:containedctx // an upload is a single request
 	link     *link
-	exchange *exchange // nil until the first frame; a shard without keys has only the last one
+	exchange *exchange // nil until a frame of images is sent, which never happens for an empty shard
 }
 
 // send sends a frame of images.
@@ -65,7 +67,7 @@ type chunkWriter struct {
 	urgent func() bool // if set, it reports whether the next chunk is exempt from the limit
 }
 
-// image adds an image, preceded by its length as a u64.
+// image adds an image, preceded by its length as a u64, and sends every chunk that is then full.
 func (p *chunkWriter) image(image []byte) error {
 	p.buf = appendImage(p.buf, image)
 	left := p.buf
@@ -92,8 +94,8 @@ func (p *chunkWriter) piece(b []byte) error {
 	return p.send(b)
 }
 
-// wait returns when the bandwidth limit allows the given number of bytes, which must not exceed a chunk, or when the transfer becomes
-// urgent.
+// wait returns when the bandwidth limit allows the given number of bytes, which must not exceed a chunk, or as soon as p.urgent exempts the
+// transfer from the limit.
 func (p *chunkWriter) wait(bytes int) error {
 	switch {
 	case p.peers.limit == nil || p.urgent == nil:

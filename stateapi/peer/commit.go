@@ -36,7 +36,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// Begin numbers a change, once the replicas have all earlier changes. It returns the note that the store journals with the change; see
+// Begin numbers a change, once the replicas have all earlier changes. It returns the encoded replica.Change, which the store journals with
+// the batch so that a restarted primary can resend it. It fails if the task has moved, or the state is not open for changes yet; see
 // shard.Replicator.
 func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
 	p.activity.Add(1)
@@ -54,7 +55,7 @@ func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.K
 	case t.primary == nil:
 		return nil, fmt.Errorf("the state was recovered from its replicas and is still being written to disk: %w", stateapi.ErrNotReady)
 	}
-	// If this primary yields to a migration target during the wait, the target's last request waits for this change.
+	// If a migration stops this primary during the wait, the change still goes ahead, because the target's last request waits for it.
 	if err := t.awaitReplicas(ctx); err != nil {
 		return nil, err
 	}
@@ -78,7 +79,8 @@ func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.K
 	return json.Marshal(n)
 }
 
-// Appended begins to send a change that the store is about to sync, if that is safe; see shard.Replicator.
+// Appended begins to send a change to the replicas while the store still syncs it, so that the disks work in parallel. It does so only for
+// a Write that directly follows another Write, and not during a recovery; see shard.Replicator.
 func (p *Peers) Appended(name stateapi.Name) {
 	t := p.find(name)
 	if t == nil {
@@ -133,7 +135,8 @@ func (p *Peers) replicate(ctx context.Context, def stateapi.Definition) error {
 	return t.awaitReplicas(ctx)
 }
 
-// journaled notes that the change in progress is on this machine's disk, and starts to send it. The caller holds mu.
+// journaled notes that the change in progress is on this machine's disk. It starts to send the change to the replicas, and queues it behind
+// the snapshots that are in transit. The caller holds mu.
 func (t *task) journaled() {
 	r := t.primary.Current()
 	t.writing = false
@@ -146,13 +149,14 @@ func (t *task) journaled() {
 		in.add(r, t.primary.Position(at.shard).Last, t.parts[at.shard], at.shard)
 	}
 	t.sendDue()
-	if t.config.Eligible != nil { // The change may have to wait for an eligible host, so step must ask Nimbus to drop that host.
+	// The change may have to wait for a failed replica host, so the task is woken to ask Nimbus to drop that host.
+	if t.config.Eligible != nil {
 		signal(t.wake)
 	}
 }
 
 // awaitReplicas returns when every change on this machine's disk is on all replicas, and Nimbus has recorded that a new dataflow state has
-// data (see isUnrecorded). The caller holds mu, which is released during the wait.
+// data. It fails if the state is closed or fenced, or if ctx ends. The caller holds mu, which is released during the wait.
 func (t *task) awaitReplicas(ctx context.Context) error {
 	for {
 		switch {
@@ -184,7 +188,8 @@ func (t *task) awaitReplicas(ctx context.Context) error {
 // the loss of this disk. The caller holds mu.
 func (t *task) isUnrecorded() bool { return t.hasData && t.config.Unwritten }
 
-// finish gives the store the new progressMark after a change has reached all replicas. The caller holds mu.
+// finish runs when a change has reached all replicas. It gives the store the shards' new positions (a progressMark), so that a restart need
+// not resend the change. The caller holds mu.
 func (t *task) finish() error {
 	m := progressMark{Number: t.primary.Number(), Epoch: t.config.Epoch, At: make([]replica.Position, t.def.Shards)}
 	for i := range m.At {
@@ -213,7 +218,8 @@ func (t *task) split(kind shard.Kind, batch []byte) (parts [][]byte, touched uin
 	if len(batch) > 0 {
 		err = stateapi.Operations(batch, func(op byte, key, value []byte) error {
 			b := &batches[shardOf(key, len(parts))]
-			if b.Len() == 0 { // growing step by step would leave several times the batch as garbage
+			// The part is sized in advance, because growing it step by step would leave several times the batch as garbage.
+			if b.Len() == 0 {
 				b.Grow((len(batch) + len(batch)/16) / len(parts))
 			}
 			if op == stateapi.OpDelete {

@@ -44,7 +44,8 @@ const (
 	scanPause = 100 * time.Millisecond
 	// mergePause is the wait after a merge has failed, for example because the disk is full.
 	mergePause = 10 * time.Second
-	// maxJournalBytes is how long the journal may grow before shards that rarely change are merged too.
+	// maxJournalBytes is how far the journal may grow past a part before that part is merged or moved, so that shards that rarely change do
+	// not keep the journal from being truncated.
 	maxJournalBytes = 256 << 20
 	// checkpointEvery is the number of journal bytes between two checkpoints.
 	checkpointEvery = 32 << 20
@@ -52,7 +53,8 @@ const (
 	scratchCapacity = 64 << 30
 	// syncBytes is how many bytes are written to a new base file between two syncs. More unsynced data would delay the journal's syncs.
 	syncBytes = 8 << 20
-	// scratchFactor is the estimated size of the table for a merge, as a multiple of the replica's size.
+	// scratchFactor estimates the memory for a merge, as a multiple of the replica's size. If the states cannot spare that much, the merge
+	// works on disk.
 	scratchFactor = 2
 )
 
@@ -257,7 +259,8 @@ func (k *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string,
 	for there, hash := false, uint64(0); err == nil; hash = image.Next {
 		image, there, err = t.Image(image.Bytes[:0], hash)
 		if there && err == nil {
-			_, err = table.CheckImage(image.Bytes) // A primary that loads the file verifies only the checksums.
+			// The image is checked fully here, because a primary that recovers from this file verifies only the checksums.
+			_, err = table.CheckImage(image.Bytes)
 		}
 		if there && err == nil {
 			size += writeImage(out, image.Bytes)
@@ -328,7 +331,7 @@ func shardRange(shard, shards int) (prefix uint64, depth uint8) {
 // installShard copies a shard's keys from an image into a table.
 func installShard(t *table.Table, shard int, image []byte) error {
 	prefix, depth := shardRange(shard, t.Shards())
-	valid, err := table.ValidateOwn(image) // writeBase validates the result
+	valid, err := table.ValidateOwn(image) // a full check is left to writeBase, which checks the merged images
 	if err != nil {
 		return err
 	}

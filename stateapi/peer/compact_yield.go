@@ -19,7 +19,8 @@ const mergeYieldFor = 15 * time.Second
 // yieldToRecoveries returns a function that a merge calls between its steps. The function waits while replicas are being sent to a
 // recovery, for at most total over all its calls.
 func (k *ReplicaHost) yieldToRecoveries(ctx context.Context, total time.Duration) (wait func() error) {
-	if k.fetches.Load() > 0 { // A merge begins during a recovery only to free the journal, which would otherwise fill the disk.
+	// A merge that begins during a recovery does not pause: it is needed to free the journal, which would otherwise fill the disk.
+	if k.fetches.Load() > 0 {
 		total = 0
 	}
 	return func() error {

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// pingAfter is how long a request may be unanswered before the primary pings its replica hosts.
+	// pingAfter is how long a request may be unanswered before the primary pings its replica hosts, to find out which links are cut.
 	pingAfter = time.Second
 	// pingTimeout limits one ping.
 	pingTimeout = 2 * time.Second
@@ -31,7 +31,7 @@ const (
 	latencyKept = 10 * time.Second
 )
 
-// Contact describes how a replica host answers this primary.
+// Contact describes how a replica host answers this primary. Nimbus uses it to replace a host that hangs, is slow or is cut off.
 type Contact struct {
 	Peer replica.Peer
 	// Wait is for how long a request has been unanswered, and Unreachable for how long new connections have failed.
@@ -47,19 +47,20 @@ type Contact struct {
 type contactLog struct {
 	mu          sync.Mutex // guards all below
 	requests    uint64
-	inFlight    map[uint64]time.Time // when each request began, by its number
+	inFlight    map[uint64]time.Time // when each unanswered request began, by its number
 	failedSince time.Time            // the beginning of the first request that has failed since the last answer, or zero
 	silentSince time.Time            // the beginning of the first ping since the last answer, or zero
-	failedAt    time.Time            // when a request last failed
+	failedAt    time.Time            // when a request last failed; a recent failure means that it is being retried
 	pinging     bool
 	latency     time.Duration
-	measuredAt  time.Time // when latency was set
-	polled      bool      // latency has been read, so the next change replaces it
-	pending     int64     // the bytes that are on their way
+	measuredAt  time.Time // when latency was set, so that an old value is not reported
+	polled      bool      // latency has been reported, so the next measurement replaces it
+	pending     int64     // the bytes that are on their way to the host
 	maxPending  int64     // the highest value of pending since the last poll
 }
 
-// countPending counts the bytes of a request's body as on their way to the host, until done is called. It does nothing if c is nil.
+// countPending counts the bytes of a request's body as on their way to the host until done is called, so that a large request is not
+// mistaken for a slow host. It does nothing if c is nil.
 func (c *contactLog) countPending(body [][]byte) (done func()) {
 	if c == nil {
 		return func() {}
@@ -79,9 +80,10 @@ func (c *contactLog) addPending(size int64) {
 	c.maxPending = max(c.maxPending, c.pending)
 }
 
-// begin notes the start of a request, and returns the function to call with the request's outcome.
+// begin starts to time a request to the host, and returns the function to call with the request's outcome. Only changes, syncs and surveys
+// are timed.
 func (c *contactLog) begin(kind string) (end func(error)) {
-	if kind != kindAppend && kind != kindSync && kind != kindSurvey { // Other kinds take long if the replicas are large.
+	if kind != kindAppend && kind != kindSync && kind != kindSurvey { // Other requests take long even on a healthy host.
 		return func(error) {}
 	}
 	began := time.Now()
@@ -133,7 +135,8 @@ func (c *contactLog) measure(latency time.Duration) {
 	c.measuredAt = time.Now()
 }
 
-// poll returns the host's measurements, and begins a new measuring period. needed is true if a request is in flight or is being retried.
+// poll returns the host's measurements, and begins a new measuring period. needed is true if the primary still depends on the host, because
+// a request is in flight or is being retried.
 func (c *contactLog) poll(now time.Time) (contact Contact, needed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,7 +186,8 @@ func (p *Peers) PollContacts() []Contact {
 	return contacts
 }
 
-// Activity returns a number that grows whenever this machine begins a change as a primary, or gets a request as a replica host.
+// Activity returns a number that grows whenever this machine begins a change as a primary, or gets a request as a replica host. It tells
+// the caller whether the machine has been idle.
 func (p *Peers) Activity() uint64 { return p.activity.Load() }
 
 // ping tests the link to the peer in both directions, unless a ping is in progress. When a long silence ends, it also closes the
@@ -201,7 +205,8 @@ func (r *remote) ping(ctx context.Context) {
 	lookUp, cancel := context.WithTimeout(ctx, lookUpTimeout)
 	defer cancel()
 	addr, err := r.addr(lookUp, r.peer)
-	unregistered := err != nil // Nimbus replaces an unregistered host without a report.
+	// A host without an address has lost its registration. Nimbus replaces it anyway, so it is not reported as unreachable.
+	unregistered := err != nil
 	settled := unregistered || r.greet(ctx, addr) == nil
 	c.mu.Lock()
 	c.pinging = false

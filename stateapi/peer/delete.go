@@ -101,7 +101,8 @@ func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneed
 	if err := k.saveRecords(ctx); err != nil { // so that a record rebuilt from this machine's stored record does not list the replicas
 		return err
 	}
-	// If a primary starts to use the replicas at this very moment, it is told that they are incomplete, and sends them again.
+	// No lock is held since the replicas were chosen. If a primary has begun to use them meanwhile, it finds them missing and sends them
+	// again.
 	if _, err := k.applyWithReserve(ctx, h, nil); err != nil {
 		return err
 	}
@@ -111,7 +112,8 @@ func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneed
 	return nil
 }
 
-// recheckFactor is the minimum time between two checks of one task by Forget, as a multiple of its quietFor.
+// recheckFactor limits how often ReplicaHost.Forget reads one task's record to look for obsolete replicas: once in this many times the
+// quiet period that it is given.
 const recheckFactor = 10
 
 // relinquish is the step of a task whose primary is another supervisor. It closes the state here, and deletes the local data once a record

@@ -21,13 +21,13 @@ import (
 // blockSize is the size of a block without its checksum, in all rows but the last. It is part of the disk format.
 const blockSize = 256<<10 - crc32.Size
 
-// rowsOf returns the number of rows in a stripe.
+// rowsOf returns into how many rows a stripe's snapshot is cut. A row is k blocks of the snapshot, which are coded together.
 func rowsOf(s replica.Stripe) int64 {
 	row := int64(s.Data) * blockSize
 	return (s.Bytes + row - 1) / row
 }
 
-// rowBytes returns how many bytes of the snapshot a row holds.
+// rowBytes returns how many bytes of the snapshot a row holds: k whole blocks, or the remainder for the last row.
 func rowBytes(s replica.Stripe, row int64) int {
 	whole := int64(s.Data) * blockSize
 	return int(min(whole, s.Bytes-row*whole))
@@ -38,7 +38,7 @@ func blockAt(s replica.Stripe, row int64) (offset int64, size int) {
 	return row * (blockSize + crc32.Size), (rowBytes(s, row)+s.Data-1)/s.Data + crc32.Size
 }
 
-// pieceBytes is the size of each of a stripe's pieces.
+// pieceBytes returns the size of each of a stripe's pieces, including the checksums of its blocks.
 func pieceBytes(s replica.Stripe) int64 {
 	if !s.Coded() || s.Bytes == 0 {
 		return s.Bytes
@@ -72,7 +72,8 @@ func codeOf(s replica.Stripe) (reedsolomon.Encoder, error) {
 	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1)) // shards are already coded in parallel
 }
 
-// striper erasure-codes the images of a shard as they are exported, row by row, and passes each block to send.
+// striper erasure-codes the images of a shard as they are exported. It cuts them into rows of k blocks, adds the parity blocks, and passes
+// each block to send with the index of its piece.
 type striper struct {
 	stripe replica.Stripe // Bytes counts what has been coded so far
 	code   reedsolomon.Encoder
@@ -86,7 +87,7 @@ func newStriper(s replica.Stripe, send func(index int, stored []byte) error) (*s
 	return &striper{stripe: s, code: code, send: send, blocks: make([][]byte, s.Pieces)}, err
 }
 
-// image adds an image in the format of a base file.
+// image adds an image, preceded by its length as in a base file, and codes and sends every row that is then full.
 func (w *striper) image(image []byte) error {
 	w.rest = appendImage(w.rest, image)
 	left := w.rest
@@ -99,7 +100,7 @@ func (w *striper) image(image []byte) error {
 	return nil
 }
 
-// flush sends the last row.
+// flush codes and sends the bytes that are left at the end of the snapshot, if there are any, as a shorter last row.
 func (w *striper) flush() error {
 	if len(w.rest) == 0 {
 		return nil
@@ -122,7 +123,8 @@ func (w *striper) row(data []byte) error {
 
 // encode cuts one row's data into blocks, adds the parity blocks and the checksums, and leaves the result in w.blocks.
 func (w *striper) encode(data []byte) error {
-	if !w.stripe.Coded() { // each piece is a base file
+	// With k = 1 nothing is coded: every host gets the same bytes, which it uses as a base file.
+	if !w.stripe.Coded() {
 		w.blocks = slices.Repeat([][]byte{data}, len(w.blocks))
 		return nil
 	}

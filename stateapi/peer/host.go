@@ -51,17 +51,17 @@ type ReplicaHost struct {
 
 	finder    table.Finder
 	indexes   replicaIndexes
-	unindexed chan struct{} // signals runIndexer that replicas have changed
+	unindexed chan struct{} // signals runIndexer that replicas have changed, so their key indexes are behind
 
-	crowded chan struct{} // signals that the disk is full; see Crowded
+	crowded chan struct{} // signals that a write has found the disk full; see Crowded
 	local   *Peers        // this machine as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
-	lookUps atomic.Uint64 // counts the look-ups, for the pacing of loads
-	fetches atomic.Int32  // the number of recoveries that are being sent replicas
+	lookUps atomic.Uint64 // counts the look-ups of keys; while it rises, transfers slow down for them
+	fetches atomic.Int32  // the transfers to recoveries in progress; merges pause while there are any
 
 	fault atomic.Pointer[writeFault] // the current series of failed writes to the journal, or nil
 
-	activating sync.Mutex   // held while staged replicas are renamed or deleted; taken before filesMu
+	activating sync.Mutex   // held while an import's replicas are renamed or deleted; taken before filesMu
 	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
 
 	mu          sync.Mutex // guards all below; not held while the journal is synced
@@ -70,8 +70,8 @@ type ReplicaHost struct {
 	records     *records
 	baseFile    uint64                      // the number of the newest base file
 	obsolete    []string                    // the files that are scheduled for removal
-	saved       uint64                      // the journal's position at the newest checkpoint
-	lastRequest time.Time                   // when a peer last made a request
+	saved       uint64                      // the journal's position at the newest checkpoint, to tell when the next is due
+	lastRequest time.Time                   // when a peer last made a request; an idle host merges shorter tails
 	sessions    map[replica.Peer][]*session // the open connections of each peer
 }
 
@@ -81,7 +81,7 @@ type hostedTask struct {
 	fence       uint64 // the highest epoch of its deleted replicas; a new replica starts with it, which fences older primaries
 	shards      map[int]*hostedShard
 	lastRequest time.Time // when a peer last made a request for it; zero if none has since the start
-	checked     time.Time // when Forget last checked it
+	checked     time.Time // when Forget last read its record to look for obsolete replicas
 }
 
 // hostedShard is one replica: a base file or an erasure-coded piece, followed by a tail of parts. The exported fields are stored in the
@@ -95,7 +95,7 @@ type hostedShard struct {
 	Prepared  part   `json:",omitzero"`  // the part of the pending Prepare (Position.Pending)
 	Written   part   `json:",omitzero"`  // the part of the Write that is not final (Position.Writing)
 
-	damaged uint64 // the ID of the stripe whose piece was found to have a bad block
+	damaged uint64 // the ID of the stripe whose piece has a bad block here, so that a new piece is asked for
 }
 
 // part locates one shard's part of a batch in the journal.
@@ -104,8 +104,8 @@ type part struct {
 	Offset   int    // the offset in the entry's body
 	Size     int
 	Sum      uint32        // CRC-32C
-	Level    replica.Level `json:",omitzero"`  // in a tail, the level from which a snapshot includes this part
-	File     string        `json:",omitempty"` // if set, the part was spilled to this file, at Offset
+	Level    replica.Level `json:",omitzero"`  // in a tail, the batch's level; a snapshot that covers it replaces this part
+	File     string        `json:",omitempty"` // if set, the part was moved from the journal to this file, at Offset
 }
 
 // emptyPart is the size of a batch without operations. Shard 0 gets an empty batch as its part when a change has no keys for it.
@@ -155,7 +155,9 @@ func (k *ReplicaHost) Open() error {
 			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
 		}
 	}
-	if j.Start() > from { // the checkpoint is lost; without a new checkpoint, the next start would distrust all replicas again
+	// The journal's start is missing, so the checkpoint was lost and all replicas are incomplete. A new checkpoint keeps the next start
+	// from discarding them again.
+	if j.Start() > from {
 		k.damaged(&journal.DamageError{File: filepath.Join(k.dir, checkpointFile), End: j.Start()})
 		if err := k.withReserve(func() error { return k.saveCheckpoint(context.Background()) }); err != nil {
 			return err
@@ -247,8 +249,8 @@ func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 	return answers, nil
 }
 
-// define returns the hostedTask that a request concerns, creates it if necessary, and gives it the request's definition. It leaves the task
-// unchanged if the request comes from an earlier state with a different number of shards.
+// define returns the hostedTask that a request concerns, creates it if necessary, and gives it the request's definition. If the number of
+// shards differs, a request from an older epoch leaves the task unchanged, and any other request deletes the task's old replicas.
 func (k *ReplicaHost) define(h head) *hostedTask {
 	t := k.tasks[h.Task.Name]
 	switch {
@@ -339,7 +341,7 @@ func readEntry(entry []byte) (head, []byte, error) {
 	return h, entry[4+n:], nil
 }
 
-// wakeCompactor asks Run to check for something to compact or remove.
+// wakeCompactor asks Run to check for something to compact or remove, and for key indexes to update.
 func (k *ReplicaHost) wakeCompactor() {
 	signal(k.dirty)
 	signal(k.unindexed)

@@ -34,7 +34,8 @@ func (k *ReplicaHost) noteWrite(err error) {
 	k.fault.Store(next)
 }
 
-// WriteFault returns for how long all writes to the journal have failed, and the last error. It takes no lock.
+// WriteFault returns for how long all writes to the journal have failed, and the last error, or zero and nil if the journal works. A full
+// disk does not count. It takes no lock, so it answers even if the disk hangs.
 func (k *ReplicaHost) WriteFault() (time.Duration, error) {
 	fault := k.fault.Load()
 	if fault == nil {

@@ -62,15 +62,15 @@ func (x *replicaIndexes) keepOnly(wanted map[hostedID]bool) {
 	maps.DeleteFunc(x.all, func(id hostedID, _ *replicaIndex) bool { return !wanted[id] })
 }
 
-// replicaIndex locates the keys of one replica.
+// replicaIndex says which image or part of one replica has a key, so that a look-up need not read the whole replica.
 type replicaIndex struct {
 	mu      sync.Mutex       // guards all below; taken before filesMu
-	base    string           // the file that images describes
-	images  []imagePlace     // in the order of their hashes
-	first   part             // the first part of the tail, which changes whenever the tail is replaced
+	base    string           // the base file that was indexed; another base makes the index invalid
+	images  []imagePlace     // where each image is in the base file, in the order of their key hashes
+	first   part             // the tail's first part when it was indexed; another first part makes the index invalid
 	parts   int              // how many parts of the tail are indexed
-	cleared int              // the number of parts up to and including the last part that removes all keys, or 0
-	newest  map[uint32]int32 // for each shortHash, the newest part that has a key with that hash
+	cleared int              // if a part removes all keys, the number of parts up to it, which look-ups skip
+	newest  map[uint32]int32 // by the low 32 bits of a key's hash, the newest part of the tail with that hash
 }
 
 // imagePlace locates an image in a base file.
@@ -86,18 +86,20 @@ func shortHash(hash uint64) uint32 { return uint32(hash) }
 func (k *ReplicaHost) runIndexer(ctx context.Context) {
 	for {
 		large := k.largeReplicas()
-		if k.fetches.Load() == 0 { // A load also uses the indexes of small replicas.
+		// The indexes of small replicas are dropped, except while a recovery may be looking up keys in them.
+		if k.fetches.Load() == 0 {
 			k.indexes.keepOnly(large)
 		}
 		for id := range large {
 			if ctx.Err() != nil {
 				return
 			}
-			if err := k.refreshIndex(id); err != nil { // The scrub and the look-ups act on damage.
+			// The error is only logged, because Scrub and the look-ups detect and handle a damaged replica.
+			if err := k.refreshIndex(id); err != nil {
 				k.log.Debug("cannot index a replica", zap.Any("state", id.task.Name), zap.Int("shard", id.shard), zap.Error(err))
 			}
 		}
-		k.removeObsolete()              // retries the files that were locked during the indexing
+		k.removeObsolete()              // removes the obsolete files that the indexing has kept from being removed
 		_ = clock.Wait(ctx, indexPause) // the select notices the end of ctx
 		select {
 		case <-ctx.Done():
@@ -126,7 +128,8 @@ func (k *ReplicaHost) largeReplicas() map[hostedID]bool {
 	return large
 }
 
-// refreshIndex updates the index of a replica that is still large.
+// refreshIndex brings the key index of a replica up to date. It does nothing if the replica is no longer large enough to be indexed in
+// advance.
 func (k *ReplicaHost) refreshIndex(id hostedID) error {
 	index := k.indexes.of(id)
 	index.mu.Lock()
@@ -201,7 +204,7 @@ func (k *ReplicaHost) imagesOf(held hostedShard) ([]imagePlace, error) {
 	return placeImages(base, held.BaseBytes)
 }
 
-// add indexes the next part of the tail.
+// add enters the keys of the tail's next part into the index. A part that removes all keys empties the index of the tail instead.
 func (x *replicaIndex) add(body []byte) error {
 	if isClear(body) {
 		clear(x.newest)
@@ -214,7 +217,7 @@ func (x *replicaIndex) add(body []byte) error {
 	})
 }
 
-// placeImages reads the headers of the images in a base file.
+// placeImages returns the offset, the length and the range of key hashes of each image in a base file. It reads only the images' headers.
 func placeImages(base io.ReaderAt, size int64) (images []imagePlace, _ error) {
 	var start [8 + segment.HeaderSize]byte
 	for at := int64(0); at < size; {

@@ -28,7 +28,8 @@ const (
 	maxCodedParts     = 4096
 )
 
-// anchor applies kindAnchor: it makes a staged piece the replica's snapshot, and drops the parts of the tail that the snapshot includes.
+// anchor applies kindAnchor: it makes a staged piece the replica's snapshot, and drops the parts of the tail that the snapshot includes. It
+// answers Refused to an older epoch, and Gap if the replica is incomplete, lacks the piece or would lose batches.
 func (s *hostedShard) anchor(it item) replica.Verdict {
 	if !s.Seal(it.Epoch) {
 		return replica.Refused
@@ -50,7 +51,8 @@ func (s *hostedShard) anchor(it item) replica.Verdict {
 	return replica.Taken
 }
 
-// replace applies kindReplace: it discards the replica's data, and starts again from a staged piece and the prepared part pending.
+// replace applies kindReplace: it discards the replica's data, and starts again from a staged piece and the prepared part pending. It
+// answers Gap if the piece is missing, and Refused to an older epoch.
 func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	if _, ok := s.Piece(it.Stripe.ID); !ok {
 		return replica.Gap
@@ -164,7 +166,8 @@ func (k *ReplicaHost) shard(name stateapi.Name, shard int) *hostedShard {
 	return nil
 }
 
-// block answers kindBlock with one row's block of a piece. A piece with a bad block is kept, since the recovery may need its other rows.
+// block answers kindBlock, with which a recovery reads an erasure-coded piece one block at a time. A piece with a bad block is kept, since
+// the recovery may need its other blocks.
 func (k *ReplicaHost) block(h head) ([]byte, error) {
 	if len(h.Items) != 1 {
 		return nil, fmt.Errorf("a block of %d shards: %w", len(h.Items), stateapi.ErrCorrupt)

@@ -11,7 +11,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// apply applies a request to one replica. own locates the replica's part of the request's body.
+// apply applies a request to one replica's metadata, and returns the replica's verdict. own says where the journal has this shard's part of
+// the request's batch.
 func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err error) {
 	v = replica.Refused
 	switch h.Kind {
@@ -76,7 +77,8 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 	return v, err
 }
 
-// applyEffect carries out an Effect: it appends undecided parts to the tail, or drops them.
+// applyEffect carries out what the rules have decided for the replica's undecided parts: it appends the applied parts to the tail, and
+// drops the forgotten parts.
 func (s *hostedShard) applyEffect(e replica.Effect) {
 	for _, x := range []struct {
 		step  replica.Step

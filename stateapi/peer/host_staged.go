@@ -29,7 +29,8 @@ func (k *ReplicaHost) Staged() (all []shard.Staged) {
 		if !staged || len(t.shards) == 0 {
 			continue
 		}
-		if t.lastRequest.IsZero() { // An earlier process has received the replicas.
+		// The replicas are from before this process started, so the time until they expire counts from now.
+		if t.lastRequest.IsZero() {
 			t.lastRequest = time.Now()
 		}
 		one.Used = t.lastRequest
@@ -64,7 +65,7 @@ func isStaged(def stateapi.Definition) bool {
 	return staged
 }
 
-// stagedShards returns, by shard, the metadata of the replicas that were staged here by the load that a record names.
+// stagedShards returns, by shard, the metadata of the replicas that were staged here by the import that a record names.
 func (k *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -79,8 +80,8 @@ func (k *ReplicaHost) stagedShards(w *replica.SetRecord) map[int]hostedShard {
 	return all
 }
 
-// activate gives the staged replicas of a task their real name, if the task's stored record names their load. Each replica is renamed by
-// one journal entry, so the call can be repeated after a crash.
+// activate turns the replicas that an import has staged into the task's real replicas, if the task's stored record names that import. Each
+// replica is renamed by one journal entry, so the call can be repeated after a crash.
 func (k *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
 	w := k.stored(name)
 	if w == nil || w.Config.Load == "" || len(k.stagedShards(w)) == 0 {
@@ -97,7 +98,8 @@ func (k *ReplicaHost) activate(ctx context.Context, name stateapi.Name) error {
 	if _, err := k.answerAfterSync(ctx, nil, k.journal.End()); err != nil {
 		return err
 	}
-	return k.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard) // the staged replicas that were damaged or are outdated
+	// The staged replicas that are left were damaged or outdated, and are deleted.
+	return k.dropShards(ctx, shard.StagedAs(w.Config.Load, w.Def).Name, everyShard)
 }
 
 // activateShard installs a staged replica under the state's real name, at the position with which the primary opens the state. It uses the

@@ -32,8 +32,8 @@ type link struct {
 	tls     *TLS
 	addr    func(context.Context) (string, error)
 	hello   head
-	buffers *sync.Pool  // of *[maxChunk]byte, for the bodies of chunks; may be nil
-	contact *contactLog // counts the frames as pending while they are written; may be nil
+	buffers *sync.Pool  // of *[maxChunk]byte, into which received images are read; may be nil
+	contact *contactLog // the peer's measurements, in which the bytes being sent are counted; may be nil
 
 	writing sync.Mutex // held while a frame is written, and while the connection is made
 
@@ -120,7 +120,7 @@ func (x *exchange) used(body []byte) {
 	}
 }
 
-// end abandons the rest of the answer.
+// end finishes the exchange. Any further frames of its answer are dropped.
 func (x *exchange) end() {
 	x.link.mu.Lock()
 	defer x.link.mu.Unlock()
@@ -130,7 +130,7 @@ func (x *exchange) end() {
 	close(x.done)
 }
 
-// call sends a request of one frame and waits for its answer of one frame.
+// call sends a request of one frame, waits for its answer of one frame, and returns the answer's head.
 func (l *link) call(ctx context.Context, h head, body ...[]byte) (head, error) {
 	answer, _, err := l.exchange(ctx, h, body...)
 	return answer, err
@@ -181,7 +181,7 @@ func (l *link) connect(ctx context.Context) error {
 		return errors.Join(errUnreachable, c.Close())
 	}
 	l.conn, l.out, l.waiting = c, out, map[uint64]*exchange{}
-	go l.read(c) // ends when the connection does: see close
+	go l.read(c) // ends when the connection breaks or link.close is called
 	return nil
 }
 
@@ -230,7 +230,8 @@ func (l *link) read(c net.Conn) {
 		case <-x.done:
 		}
 		if len(body) > 0 && h.isChunk() {
-			runtime.Gosched() // The receiver then checks and copies the chunk while it is still in this core's cache.
+			// Yielding lets the receiving goroutine check and copy the chunk while it is still in this core's cache.
+			runtime.Gosched()
 		}
 	}
 	_ = c.Close()

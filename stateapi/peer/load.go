@@ -18,7 +18,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// stagedEpoch is the epoch of staged replicas. They get the first epoch of their history when they take their real name.
+// stagedEpoch is the epoch of the replicas of an imported state that has no record yet. They get the record's first epoch when they take
+// the state's real name.
 const stagedEpoch = 1
 
 // ReplicateStaged sends a staged state to replica hosts, which are listed by shard, and returns when all have it on disk. It ignores the
@@ -53,7 +54,8 @@ func (p *Peers) ReplicateStaged(ctx context.Context, load string, def stateapi.D
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	if _, found := p.Store.StagedProgress(load, def); !found { // A state that is gone exports no keys.
+	// The state must still be staged, because exporting a deleted state succeeds and would have sent empty replicas.
+	if _, found := p.Store.StagedProgress(load, def); !found {
 		return errGone
 	}
 	return nil
@@ -85,9 +87,9 @@ func (p *Peers) sendStaged(ctx context.Context, r *remote, def stateapi.Definiti
 	return err
 }
 
-// hasOutdatedLoad reports whether this machine still has the staged state of the record's load, although the state has since been opened
-// elsewhere or is being recovered here. The staged state must be deleted before this machine gets the real state, which it would otherwise
-// replace.
+// hasOutdatedLoad reports whether this machine still has the staged data of the import with which the state began, although the state has
+// since been opened elsewhere or is being recovered here. The staged data must be deleted before this machine gets the real state, which it
+// would otherwise replace.
 func (t *task) hasOutdatedLoad(ctx context.Context, c replica.Config) bool {
 	if c.Load == "" || (c.Owner == t.peers.Self) == c.Opened || t.peers.storeReady(ctx) != nil {
 		return false
@@ -100,7 +102,8 @@ func (t *task) dropLoad(ctx context.Context, c replica.Config) error {
 	return t.peers.Store.DropStaged(ctx, []shard.Staged{{Definition: t.def, Load: c.Load}})
 }
 
-// activate gives the staged state that a record names its real name, unless that has been done.
+// activate turns the data that an import has staged here into the real state. It does nothing if the record names no import, or if that has
+// been done.
 func (t *task) activate(ctx context.Context, c replica.Config) error {
 	if c.Load == "" {
 		return nil

@@ -21,7 +21,8 @@ const Version = 1
 const (
 	// chunk is how many bytes of images go into one frame.
 	chunk = 256 << 10
-	// maxChunk is the most bytes of images in one frame of a recovery, which holds whole images if it can.
+	// maxChunk is the most bytes of images in one frame of a recovery. It exceeds chunk, so that a frame can usually end where an image
+	// ends.
 	maxChunk = 2 * chunk
 )
 
@@ -33,7 +34,7 @@ const (
 	kindBacklog = "backlog" // append several changes to one shard; the host journals each as a kindAppend
 	kindInstall = "install" // replace a replica: frames of images, then a last frame with the prepared part
 	kindFetch   = "fetch"   // seal replicas and send them: their metadata, frames of each shard, a last frame
-	kindCheck   = "check"   // like kindSurvey, but verify the replicas first; a damaged one is not Complete
+	kindCheck   = "check"   // verify and seal replicas, and say which are damaged (not Complete)
 
 	// These requests read sealed replicas for a primary that uses a state while it loads it.
 	kindUndecided = "undecided" // send the undecided parts: a frame for each, and a last frame
@@ -44,8 +45,8 @@ const (
 	kindStage   = "stage"   // store a piece: frames of its bytes, then a last frame that describes it
 	kindAnchor  = "anchor"  // make a staged piece the replica's snapshot
 	kindReplace = "replace" // like kindInstall, but with a staged piece instead of images
-	kindSurvey  = "survey"  // seal replicas and describe them
-	kindBlock   = "block"   // send a piece's block of one row
+	kindSurvey  = "survey"  // seal replicas and describe them, so that a recovery can choose among them
+	kindBlock   = "block"   // send one block of an erasure-coded piece to a recovery
 
 	// These kinds appear only in a replica host's own journal.
 	kindCompact = "compact" // a new base file replaces the old one and the start of the tail
@@ -55,7 +56,7 @@ const (
 	kindRecord  = "record"  // the stored replica-set record of a task was replaced, or removed
 )
 
-// head is the JSON part of a request or an answer. A field's comment begins with the kinds that use it.
+// head is the JSON part of a request or an answer. Where a field's comment begins with kinds of requests, only these kinds use the field.
 type head struct {
 	ID    uint64 `json:"id,omitempty"`
 	Kind  string `json:"kind,omitempty"`
@@ -63,52 +64,55 @@ type head struct {
 	Last  bool   `json:"last,omitempty"` // marks the last of several frames
 
 	Task   stateapi.Definition `json:"task,omitzero"`
-	Record replica.Change      `json:"record,omitzero"` // append, carry
+	Record replica.Change      `json:"record,omitzero"` // in kindAppend and kindCarry: the change
 	Items  []item              `json:"items,omitempty"`
 
-	Backlog []backlogEntry `json:"backlog,omitempty"` // backlog
+	Backlog []backlogEntry `json:"backlog,omitempty"` // in kindBacklog: the changes, in the order of their parts in the body
 
-	SetRecord *replica.SetRecord `json:"word,omitempty"` // record, and requests that begin an epoch: the sender's replica-set record
+	// SetRecord is the sender's replica-set record in a request that may begin an epoch, so that the host can check that its data belongs
+	// to that record. In kindRecord it is the record to store.
+	SetRecord *replica.SetRecord `json:"word,omitempty"`
 
-	Loads bool `json:"loads,omitempty"` // in the answer to a survey: the host knows the requests of a load
+	Loads bool `json:"loads,omitempty"` // in the answer to kindSurvey: the host's release can serve a load
 
-	From       replica.Peer `json:"from,omitempty"`       // hello
-	Generation int64        `json:"generation,omitempty"` // hello
+	From       replica.Peer `json:"from,omitempty"`       // in kindHello: the supervisor that has dialed
+	Generation int64        `json:"generation,omitempty"` // in kindHello: a higher value ends the dialer's older connections
 
-	Migration migrationHead `json:"fed,omitzero"` // follow, tail
+	Migration migrationHead `json:"fed,omitzero"` // in kindFollow, kindTail and their answers: the fields of a migration
 
-	Base string `json:"base,omitempty"` // in the journal: the request's new file
-	Old  string `json:"old,omitempty"`  // compact: the file that Base replaces
-	Load string `json:"load,omitempty"` // install, in the journal: the load whose staged replica had Base until now
+	Base string `json:"base,omitempty"` // in the journal: the file that holds the request's snapshot, piece or parts
+	Old  string `json:"old,omitempty"`  // in kindCompact: the base file that Base replaces
+	Load string `json:"load,omitempty"` // in a journaled kindInstall: the import whose staged replica becomes the real one
 }
 
 // item is the part of a head that concerns one shard.
 type item struct {
 	Shard    int              `json:"shard"`
 	Epoch    uint64           `json:"epoch,omitempty"`
-	Previous uint64           `json:"previous,omitempty"` // append: the number of the shard's preceding change
-	Current  uint64           `json:"current,omitempty"`  // sync: the number of the change in progress
-	Position replica.Position `json:"position,omitzero"`  // sync, install
+	Previous uint64           `json:"previous,omitempty"` // in kindAppend: the shard's preceding change, to detect a gap
+	Current  uint64           `json:"current,omitempty"`  // in kindSync: the number of the change in progress, or 0
+	Position replica.Position `json:"position,omitzero"`  // the position of the primary in kindSync, or of a snapshot
 	Size     int              `json:"size,omitempty"`     // the size of the shard's part in the body
-	What     string           `json:"what,omitempty"`     // fetch: what the body is
-	Level    replica.Level    `json:"level,omitzero"`     // load, lookup: what the replica must have
-	Verdict  replica.Verdict  `json:"verdict,omitempty"`  // in answers
-	Replica  replica.Replica  `json:"copy,omitzero"`      // fetch, survey: the replica's metadata
+	What     string           `json:"what,omitempty"`     // in frames for a recovery: what the body is, such as whatImages
+	Level    replica.Level    `json:"level,omitzero"`     // in kindLoad and kindLookUp: the batches that the replica must have
+	Verdict  replica.Verdict  `json:"verdict,omitempty"`  // in answers: whether the replica has accepted the request
+	Replica  replica.Replica  `json:"copy,omitzero"`      // in answers to a recovery: the replica's metadata
 	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece; in answers, of the replica
-	Parts    int              `json:"parts,omitempty"`    // compact, spill: how many parts of the tail it covers
+	Parts    int              `json:"parts,omitempty"`    // in kindCompact and kindSpill: how many parts of the tail the file has
 
-	Knows replica.Knowledge `json:"knows,omitzero"` // sync
+	Knows replica.Knowledge `json:"knows,omitzero"` // in kindSync: the primary's changes, to detect that it is outdated
 
 	// Stripe is the stripe that a request concerns. In kindFetch it is the stripe that the new primary has already decoded, and in answers
 	// the stripe in which the replica is anchored.
 	Stripe replica.Stripe  `json:"stripe,omitzero"`
 	Stale  bool            `json:"stale,omitempty"`  // in answers: the host asks for the shard to be coded again
-	Piece  replica.Piece   `json:"piece,omitzero"`   // stage
-	Pieces []replica.Piece `json:"pieces,omitempty"` // survey: the pieces that the host has
-	Row    int64           `json:"row,omitempty"`    // block
+	Piece  replica.Piece   `json:"piece,omitzero"`   // in kindStage: describes the piece that was sent
+	Pieces []replica.Piece `json:"pieces,omitempty"` // in the answer to kindSurvey: the pieces that the host has
+	Row    int64           `json:"row,omitempty"`    // in kindBlock: which of the piece's blocks to send
 }
 
-// The values of item.What, which say what the body of a fetched frame is.
+// The values of item.What say what the body of a frame for a recovery is: images of the base, committed parts of the tail, the undecided
+// Write's part, or the pending Prepare's part.
 const (
 	whatImages   = "images"
 	whatPart     = "part"
@@ -149,7 +153,8 @@ func frameError(err error) error {
 	return err
 }
 
-// split cuts a body into its items' parts.
+// split cuts the raw body of a request into one part for each shard that the request lists in items, by the sizes given there. It fails if
+// the sizes do not add up to the body's length.
 func split(items []item, body []byte) ([][]byte, error) {
 	parts := make([][]byte, len(items))
 	for i, it := range items {
@@ -164,12 +169,13 @@ func split(items []item, body []byte) ([][]byte, error) {
 	return parts, nil
 }
 
-// hasParts reports whether the body has a part for each item.
+// hasParts reports whether a request of this kind carries a part of a batch for each shard that it lists, which the host must locate in the
+// request's body.
 func (h head) hasParts() bool {
 	return h.Kind == kindAppend || h.Kind == kindInstall || h.Kind == kindReplace || h.Kind == kindCarry
 }
 
-// hasFile reports whether the frames before the request's last one carry the bytes of a file.
+// hasFile reports whether the request uploads a snapshot or a piece, which the host writes to a file from all frames but the last.
 func (h head) hasFile() bool { return h.Kind == kindInstall || h.Kind == kindStage }
 
 // isChunk reports whether a frame of an answer has keys that the receiver copies into a table, so that the body's buffer can be reused.

@@ -19,16 +19,16 @@ import (
 
 // The requests of a migration target, which uses a connection of its own.
 const (
-	kindFollow = "follow" // answered with all images, commits between them, the changes since the mark, and a last frame with Base
-	kindTail   = "tail"   // answered with the changes since the last answer, and a last frame with the mark
+	kindFollow = "follow" // asks for a snapshot of the state, with the commits made during its transfer
+	kindTail   = "tail"   // asks for the changes since the last answer, and whether the primary has stopped
 )
 
-// tailWait is how long the source holds a kindTail request while there is no new change.
+// tailWait is how long a primary delays its answer to a migration target that asks for new changes while there are none.
 const tailWait = time.Second
 
 // migrationHead holds the fields of a frame's head that only migrations use.
 type migrationHead struct {
-	Since uint64 `json:"since,omitempty"` // in kindFollow, identifies the attempt
+	Since uint64 `json:"since,omitempty"` // in kindFollow: the epoch that named the target, which identifies the attempt
 	// Interleave, in kindFollow, asks the source to send new commits between the images instead of after them. Release 0.1.0 neither sets
 	// nor heeds it.
 	Interleave bool `json:"interleave,omitempty"`
@@ -36,27 +36,27 @@ type migrationHead struct {
 	Shard int  `json:"shard,omitempty"` // the body is a chunk of an image of this shard
 	Whole bool `json:"whole,omitempty"` // the chunk is the last of its image
 
-	Batch bool `json:"batch,omitempty"` // the body has committed operations on keys whose images have been sent
+	Batch bool `json:"batch,omitempty"` // the body is a commit made during the transfer, to apply to the keys sent so far
 	Clear bool `json:"clear,omitempty"` // all keys sent so far have been removed
 
-	Change *shard.Change `json:"change,omitempty"` // the body is this change's batch
-	Base   *shard.Finish `json:"base,omitempty"`   // the body is the prepared batch
+	Change *shard.Change `json:"change,omitempty"` // a change for the target to journal; the body is its batch
+	Base   *shard.Finish `json:"base,omitempty"`   // ends the snapshot with its transaction ids; the body is the prepared batch
 
 	Mark     []byte `json:"mark,omitempty"`
 	Unmarked int    `json:"unmarked,omitempty"`
-	Yielded  bool   `json:"yielded,omitempty"` // the source has stopped, so no change follows
+	Yielded  bool   `json:"yielded,omitempty"` // the primary has stopped for the switch, so no change follows
 }
 
 // FeedFrom connects the ReplicaHost with the Peers of the same machine. The ReplicaHost then serves migrations of the states for which p is the
 // primary, and stores p's replica-set records. It must be called before Serve.
 func (k *ReplicaHost) FeedFrom(p *Peers) { k.local, p.host = p, k }
 
-// migrationSource is the state of the migration that one connection serves.
+// migrationSource is the primary's side of the migration that one incoming connection serves.
 type migrationSource struct {
 	mu    sync.Mutex // held while a request is answered; guards all below
 	task  *task
 	since uint64
-	feed  *shard.Feed // nil until kindFollow has opened it
+	feed  *shard.Feed // collects the state's changes for the target; nil until the snapshot is requested
 }
 
 // close stops collecting changes for the target. It must be called only after all requests have ended.
@@ -102,7 +102,7 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 	f.task, f.since = t, h.Migration.Since
 	waiting, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	// The target may have received its notification before this machine did.
+	// The target may have learned of the migration before this machine did, so the record that names it is awaited.
 	t.await(waiting, func() bool { return t.config.Epoch >= f.since && t.primary != nil })
 	if _, _, err := f.stage(); err != nil {
 		return err
@@ -163,8 +163,8 @@ func feedChanges(changes []shard.Change, send func(head, []byte) error) error {
 	return nil
 }
 
-// stage reports whether the source has stopped accepting changes, and returns a channel that is closed when the answer may have changed. It
-// returns errNoMigration if the attempt is over.
+// stage reports whether this primary has stopped accepting changes so that the migration can finish, and returns a channel that is closed
+// when the answer may have changed. It returns errNoMigration if the attempt is over.
 func (f *migrationSource) stage() (yielded bool, changed <-chan struct{}, err error) {
 	t := f.task
 	t.mu.Lock()
@@ -176,8 +176,8 @@ func (f *migrationSource) stage() (yielded bool, changed <-chan struct{}, err er
 	return h.Stage == replica.Yielding, t.changed, nil
 }
 
-// tail answers kindTail with the changes since the last answer, as soon as there is a new change, the source yields, or tailWait has
-// passed.
+// tail sends a migration target the changes since its last request, as soon as there is a new change, this primary has stopped for the
+// switch, or tailWait has passed.
 func (f *migrationSource) tail(ctx context.Context, send func(head, []byte) error) error {
 	yielded, changed, err := f.stage()
 	if err == nil && !yielded {

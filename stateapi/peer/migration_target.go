@@ -34,8 +34,8 @@ import (
 )
 
 const (
-	// A target has caught up when an answer to kindTail is within any of these limits: its number of changes (as many as one Storm
-	// checkpoint makes), its size, or the time to fetch and apply it.
+	// A migration target has caught up when one answer with the primary's new changes is within any of these limits: its number of changes
+	// (as many as one Storm checkpoint makes), its size, or the time to fetch and apply it.
 	shortTail      = 2
 	shortTailBytes = 1 << 20
 	shortTailTime  = 200 * time.Millisecond
@@ -61,8 +61,8 @@ func (t *task) runMigration(ctx context.Context, c replica.Config) <-chan time.T
 	return t.report(ctx, replica.Report{Heir: t.migration})
 }
 
-// follow mirrors the state until the source yields. It returns nil when this machine's disk has every change that the source will ever
-// have.
+// follow mirrors the state from its primary until that primary stops accepting changes for the switch. It returns nil when this machine's
+// disk has every change that the old primary will ever have.
 func (t *task) follow(ctx context.Context, c replica.Config) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -89,7 +89,7 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 }
 
 // ownLink returns a connection to a peer that only this task uses. It introduces itself under a name of its own, because the peer would
-// otherwise take it for a newer generation and close this machine's other connections.
+// otherwise take it for a reconnection of this machine, and close the machine's other connections.
 func (t *task) ownLink(to replica.Peer) *link {
 	p := t.peers
 	return &link{
@@ -101,8 +101,8 @@ func (t *task) ownLink(to replica.Peer) *link {
 	}
 }
 
-// followTails applies the source's changes until it yields. saved delivers the outcome of writing the snapshot, before which the target
-// must report no progress.
+// followTails fetches and applies the primary's new changes until that primary has stopped for the switch, and tells Nimbus once the mirror
+// has nearly caught up. saved delivers the outcome of writing the snapshot to disk, before which the target must report no progress.
 func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, saved <-chan error, since uint64) error {
 	p := t.peers
 	for durable, reported := false, false; ; {
@@ -141,7 +141,8 @@ func (t *task) prepareMigration(ctx context.Context, h replica.MigrationTarget) 
 	if now := w.Config.Heir; now.Since != h.Since || now.Stage != replica.Copying {
 		return errors.New("the target has restarted, or was notified of the migration too late")
 	}
-	if w.Config.KeepsStalePrimary(t.peers.Self) { // The source may be lost, although Nimbus has not noticed it.
+	// The stale data here is deleted only if the primary answers, because the primary may be lost although Nimbus has not noticed it.
+	if w.Config.KeepsStalePrimary(t.peers.Self) {
 		if err := t.peers.reach(ctx, w.Config.Owner); err != nil {
 			return fmt.Errorf("reach the source: %w", err)
 		}
@@ -161,7 +162,7 @@ func (p *Peers) reach(ctx context.Context, other replica.Peer) error {
 	return p.remote(other).greet(ctx, addr)
 }
 
-// mirror fetches the source's snapshot into memory.
+// mirror fetches a snapshot of the state from its primary into memory, and returns the mirror to which later changes are applied.
 func (t *task) mirror(ctx context.Context, l *link, since uint64) (*shard.Mirror, error) {
 	store, err := t.peers.Store.BeginAdoption(t.def)
 	if err != nil {
@@ -208,7 +209,7 @@ func clearAll(store *shard.Adopting, def stateapi.Definition) error {
 	return nil
 }
 
-// takeTail fetches the source's next changes, and applies them to the mirror.
+// takeTail fetches the primary's next changes during a migration, and applies them to the mirror.
 func takeTail(ctx context.Context, l *link, mirror *shard.Mirror) (sourceAnswer, error) {
 	a, err := askSource(ctx, l, head{Kind: kindTail}, nil)
 	if err != nil {
@@ -217,16 +218,16 @@ func takeTail(ctx context.Context, l *link, mirror *shard.Mirror) (sourceAnswer,
 	return a, mirror.Apply(ctx, shard.Tail{Changes: a.changes, Mark: a.Mark, Unmarked: a.Unmarked})
 }
 
-// sourceAnswer is the source's answer to one request of a migration target: the changes in it, and the head and body of its last frame.
+// sourceAnswer is the primary's answer to one request of a migration target: the changes in it, and the head and body of its last frame.
 type sourceAnswer struct {
 	migrationHead
 	body    []byte
 	changes []shard.Change
-	bytes   int // the sum of the changes' Cost
+	bytes   int // the memory that the changes take, which is bounded by shard.MaxFeedBytes
 }
 
-// askSource sends a request to the source and reads the whole answer. It passes chunks of images and interleaved commits to piece, which
-// must not retain them. If piece is nil, a chunk or an interleaved commit in the answer is an error.
+// askSource sends a migration target's request to the primary, and reads the whole answer. It passes the chunks of a snapshot, and the
+// commits between them, to piece, which must not retain them. If piece is nil, the answer may contain only changes.
 func askSource(ctx context.Context, l *link, request head, piece func(migrationHead, []byte) error) (a sourceAnswer, err error) {
 	x, err := l.begin(ctx, request)
 	if err != nil {

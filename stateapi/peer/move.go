@@ -13,11 +13,12 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// movePause is how often the next primary confirms that the record still names it.
+// movePause is how often a supervisor that waits to become a state's primary reads the record again.
 const movePause = time.Second
 
-// awaitMove waits on the next primary until the record has changed. Meanwhile it shows clients a fetch that makes progress, so that they do
-// not time out on a large state. Nimbus ends the wait as soon as it no longer hears from the current primary.
+// awaitMove waits until the record changes, on a supervisor that becomes the primary once the replicas that it hosts are rebuilt elsewhere.
+// Meanwhile it shows clients a fetch that makes progress, so that they do not time out on a large state. Nimbus ends the wait as soon as it
+// no longer hears from the current primary.
 func (t *task) awaitMove(ctx context.Context, c replica.Config) {
 	work := t.peers.Store.BeginWork(t.def.Name, stateapi.PhaseFetching)
 	defer work.End()
@@ -42,7 +43,7 @@ func (t *task) awaitMove(ctx context.Context, c replica.Config) {
 }
 
 // isAwaitedByMove reports whether the task is assigned to another supervisor, and waits there until this machine has built the new
-// replicas.
+// replicas. Their transfer then ignores the bandwidth limit.
 func (t *task) isAwaitedByMove() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -56,7 +56,9 @@ func (t *task) resume(ctx context.Context) error {
 		}
 		r = shard.Resumed{}
 	}
-	if r.Unsaved { // Nimbus has applied a report about an earlier recovery, and the record no longer protects the sources.
+	// The record is Opened because of a late report about an earlier recovery. The sources no longer protect the state, so it must reach
+	// this disk before it is used.
+	if r.Unsaved {
 		return fmt.Errorf("the recovered state is still being written to disk: %w", stateapi.ErrNotReady)
 	}
 	lost := !r.Found && c.Epoch > c.Begun
@@ -97,7 +99,8 @@ var errLost = fmt.Errorf("it is missing from this supervisor's state directory a
 var errLostHere = fmt.Errorf("the state is missing, damaged or outdated on this supervisor, and its current replicas are unreachable; "+
 	"gust topology names the remedies: %w", stateapi.ErrNotReady)
 
-// beganIn returns an epoch in which the store's data was written, or 0 if it has never been replicated.
+// beganIn returns an epoch in which the store's data was written, or 0 if it has never been replicated. It lets the caller recognize data
+// that an earlier state or recovery has left.
 func beganIn(r shard.Resumed) uint64 {
 	var m progressMark
 	var n changeNote
@@ -110,8 +113,8 @@ func beganIn(r shard.Resumed) uint64 {
 	return 0
 }
 
-// open makes this machine the primary of a state, from the store's mark and the changes journaled after it. The last journaled change
-// becomes the change in progress. The caller holds mu.
+// open makes this machine the primary of a state, from the replicas' progress that the store has kept (a progressMark) and the changes
+// journaled after it. The last journaled change may be missing on replicas, so it becomes the change in progress. The caller holds mu.
 func (t *task) open(c replica.Config, r shard.Resumed) error {
 	m := progressMark{Number: replica.FirstNumber(c.Epoch), Epoch: c.Epoch, At: make([]replica.Position, t.def.Shards)}
 	if len(r.Mark) > 0 {
@@ -159,7 +162,8 @@ func (p *Peers) Progress(name stateapi.Name) replica.Progress {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.primary == nil || t.primary.Doubting() { // Outdated data is recovered from the replicas in this site.
+	// Possibly outdated data reports no progress, because this site's replicas may yet restore the changes that it lacks.
+	if t.primary == nil || t.primary.Doubting() {
 		return replica.Progress{}
 	}
 	return replica.Progress{Start: t.start, Done: t.primary.Newest()}
@@ -184,7 +188,8 @@ func (t *task) stepDown() {
 	t.wakeWaiters()
 }
 
-// ready waits until the state can be read here, and any change that an earlier process left in progress is on all replicas.
+// ready waits until the state can be read here, and any change that an earlier process left in progress is on all replicas. It returns an
+// error instead if the state is lost or fenced, or has another primary.
 func (t *task) ready(ctx context.Context) error {
 	t.mu.Lock()
 	if !t.asked {

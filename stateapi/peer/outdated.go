@@ -23,8 +23,8 @@ func (k *ReplicaHost) sync(ctx context.Context, h head, body []byte) ([]item, er
 	return k.applyDurably(ctx, h, body, nil)
 }
 
-// aheadAnswers returns the answers to a Sync if one of the replicas is ahead of the sender. The first replica that is ahead gets the
-// verdict Ahead, and the other answers are empty. It returns nil if no replica is ahead.
+// aheadAnswers returns the answers to a kindSync request if one of the replicas has a change that the sending primary lacks, and otherwise
+// nil. The first replica that is ahead gets the verdict Ahead, and the other answers are empty.
 func (k *ReplicaHost) aheadAnswers(h head) []item {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -42,8 +42,8 @@ func (k *ReplicaHost) aheadAnswers(h head) []item {
 	return nil
 }
 
-// mayBeOutdated reports whether the state that is being opened must first be compared with its replicas. That is unnecessary if it has just
-// come from a recovery or a migration. Only run calls it, with mu held.
+// mayBeOutdated reports whether the state that is being opened must first be compared with its replicas, in case this disk has gone back in
+// time. That is unnecessary if it has just come from a recovery or a migration. Only run calls it, with mu held.
 func (t *task) mayBeOutdated(c replica.Config) bool {
 	if !c.Opened {
 		return false
@@ -52,7 +52,8 @@ func (t *task) mayBeOutdated(c replica.Config) bool {
 	return t.wasOpen || !hasArrived
 }
 
-// closeOutdated closes the state, because a host's replica was ahead of it in an epoch. The caller holds mu.
+// closeOutdated closes the state, because a host's replica had a change in the given epoch that this machine lacks. The task then asks
+// Nimbus for a recovery. The caller holds mu.
 func (t *task) closeOutdated(host replica.Peer, epoch uint64) {
 	t.peers.log.Error("this machine's state is older than its replicas, as after a clone or a restore; it is recovered from them",
 		zap.Any("state", t.def.Name), zap.String("peer", string(host)))
@@ -72,7 +73,8 @@ func (t *task) isOutdatedIn(epoch uint64) bool {
 // reportOutdated asks Nimbus to recover an outdated state from its replicas, and returns the error that tells clients why the state is
 // closed.
 func (t *task) reportOutdated(ctx context.Context, c replica.Config) error {
-	if c.HasOtherData() { // While all replicas are still joining, the report would let the state begin empty.
+	// The report waits until the record lists a complete replica or stale data, because Nimbus would otherwise let the state begin empty.
+	if c.HasOtherData() {
 		report := replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Outdated: true, Lost: true} // Nimbus up to 0.5.0 knows only Lost.
 		if err := t.peers.Control.Report(ctx, report); err != nil {
 			return err

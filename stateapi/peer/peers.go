@@ -72,13 +72,13 @@ type Peers struct {
 	Config
 	log    *zap.Logger
 	limit  *rate.Limiter // enforces CopyBytes; nil if there is no limit
-	rounds chan struct{} // a semaphore with one entry for each round in progress
+	rounds chan struct{} // a semaphore that limits the rounds of erasure coding in progress
 	host   *ReplicaHost  // stores the records that this machine acts on; see ReplicaHost.FeedFrom
 
 	serveAfter  time.Duration // how long a load may take before clients use the partly loaded state
 	queueMemory int           // how many bytes of changes one transfer queues in memory
 
-	activity atomic.Uint64 // counts changes and requests; see Activity
+	activity atomic.Uint64 // counts changes and requests, which shows whether the machine is idle
 
 	buffers sync.Pool // the buffers into which links read chunks
 
@@ -138,12 +138,14 @@ func (p *Peers) loadLocalStates(ctx context.Context) {
 	for _, n := range p.Store.Namespaces() {
 		p.task(n.Definition)
 	}
-	for _, staged := range p.Store.Staged() { // an earlier process may have ended before it acted on their records
+	// Imported states get a task too, because an earlier process may have ended before it acted on their records.
+	for _, staged := range p.Store.Staged() {
 		p.task(staged.Definition)
 	}
 }
 
-// Configure applies a task's replica-set record, usually from a notification.
+// Configure passes a replica-set record, usually from a notification, to the state's task. It ignores a record that is out of date or does
+// not cover the data on this machine. It starts a task only if the record names this machine as the primary or the migration target.
 func (p *Peers) Configure(w replica.SetRecord) { p.configure(w) }
 
 // configure applies a task's replica-set record. It returns false if it ignores the record, because the record does not cover the data on
@@ -154,9 +156,11 @@ func (p *Peers) configure(w replica.SetRecord) bool {
 		switch {
 		case t == nil && w.Config.Owner != p.Self && !w.Config.Heir.Is(p.Self):
 			return true
-		case w.Exists() && !p.admits(w): // a removal only ends the task; see relinquish
+		// A record that does not cover the local data is ignored. The record of a removal passes, because it only ends the task.
+		case w.Exists() && !p.admits(w):
 			return false
-		case t != nil && t.def != w.Def: // the old definition came from a client, or from before a removal
+		// The task has another definition, from a client or from before a removal, so a new task replaces it.
+		case t != nil && t.def != w.Def:
 			t.retire()
 		case p.task(w.Def).configure(w):
 			return true
@@ -164,8 +168,8 @@ func (p *Peers) configure(w replica.SetRecord) bool {
 	}
 }
 
-// admits reports whether a record covers the data on this machine, and if so makes it the stored record. If the record is neither that nor
-// an older version of the stored record, an audit follows.
+// admits reports whether a record covers the data on this machine, and if so makes it the stored record. It requests an audit of an
+// existing record that neither covers the data nor is an older version of the stored record.
 func (p *Peers) admits(w replica.SetRecord) bool {
 	if p.host == nil {
 		return true
@@ -186,7 +190,8 @@ func (p *Peers) Reread(ctx context.Context) error {
 	for _, t := range p.all() {
 		t.mu.Lock()
 		hasRecord := t.config.Epoch != 0
-		if t.primary != nil { // a missed record may have let a host delete its replica
+		// All replicas are synced again, because a record that this machine has missed may have let a host delete its replica.
+		if t.primary != nil {
 			t.primary.Lost("")
 			t.sendDue()
 		}
@@ -245,7 +250,7 @@ func (p *Peers) spawn(do func(ctx context.Context)) {
 	p.spawnLocked(do)
 }
 
-// spawnLocked is spawn for a caller that holds mu.
+// spawnLocked runs do in a goroutine that Run owns, and does nothing unless Run is active. The caller holds mu.
 func (p *Peers) spawnLocked(do func(ctx context.Context)) {
 	if ctx := p.ctx; ctx != nil {
 		p.group.Go(func() { do(ctx) })
@@ -302,9 +307,9 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	}
 }
 
-// forgetLocally answers Forget if this machine's data is not the current primary's. It returns nil if the store may delete the data, as for
-// an operator's removal. An expiry may not delete it, because the data may be the last copy of a state that is in use, or one side of a
-// conflict. The data is then deleted when the state is removed.
+// forgetLocally handles a request to remove a state of which this machine is not the current primary. It returns nil if the store may
+// delete the local data, as for an operator's removal. An expiry may not delete it, because the data may be the last copy of a state that
+// is in use, or one side of a conflict. The data is then deleted when the state is removed.
 func (p *Peers) forgetLocally(ctx context.Context, name stateapi.Name) error {
 	p.requestAudit(name)
 	if shard.IsExpiring(ctx) && p.host != nil {
@@ -339,7 +344,7 @@ func (p *Peers) Damaged(name stateapi.Name) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stepDown()
-	t.adopted = 0 // the data of an earlier recovery is lost too
+	t.adopted = 0 // so that a state that was recovered into memory is fetched again
 	t.notify()
 }
 

@@ -18,16 +18,18 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// records are the stored records of a ReplicaHost. They are part of its journal and its checkpoint.
+// records holds, for each task, the last replica-set record that this machine acted on, which identifies the history of the task's local
+// data. The records are part of the ReplicaHost's journal and checkpoint.
 type records struct {
 	// ReplicaHost.mu guards these maps. A stored record is replaced, never changed.
 	byName   map[stateapi.Name]*replica.SetRecord
 	unsaved  map[stateapi.Name]stateapi.Definition // the records that have changed since they were last journaled
 	disputed map[stateapi.Name]int64               // since when (Unix milliseconds) no record accounts for the data
-	// unchecked are the states that have yet to be checked after a rollback (see rollback.go), each with the kind of its rollback.
+	// unchecked are the states that must not be used until an audit has checked them, each with what has gone back in time; see
+	// rollback.go.
 	unchecked map[stateapi.Name]Rollback
-	// noted is how many states the rollback files on disk list, or -1 if the files have not been rewritten since the start. Peers.auditing
-	// guards it.
+	// noted is how many unchecked states the rollback files list, so that the files are rewritten only after a change. It is -1 if the
+	// files have not been rewritten since the start. Peers.auditing guards it.
 	noted int
 
 	saving         sync.Mutex    // held by saveRecords; taken before ReplicaHost.mu
@@ -55,7 +57,7 @@ type admission uint8
 const (
 	unsettled admission = iota // the record does not account for the data here, or that is not known yet; an audit decides
 	admitted                   // the record is now the stored record
-	outdated                   // the stored record supersedes the record
+	outdated                   // the record is older than the stored record, and is not stored
 )
 
 // errOtherHistory refuses a peer whose record does not account for the data here.
@@ -93,7 +95,8 @@ func (k *ReplicaHost) admit(w replica.SetRecord) admission {
 	}
 }
 
-// coversUnlabelled reports whether a record covers the local data of a task that has no stored record.
+// coversUnlabelled reports whether a record covers the local data of a task that has no stored record, as with data from an older release.
+// It is true if there is no data, and false while the store is still starting.
 func (k *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
 	held, known := k.localClaim(w.Def.Name)
 	switch {
@@ -136,7 +139,7 @@ func (k *ReplicaHost) undispute(name stateapi.Name) {
 	delete(k.records.disputed, name)
 }
 
-// requestAudit asks for an audit of a task.
+// requestAudit asks for a task's local data to be compared with its replica-set record. It does nothing unless FeedFrom has been called.
 func (k *ReplicaHost) requestAudit(name stateapi.Name) {
 	if k.local != nil {
 		k.local.requestAudit(name)
@@ -210,7 +213,8 @@ func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	switch k.admit(*w) {
 	case unsettled:
 		return errOtherHistory
-	case outdated: // the epochs of the shards fence a former primary, but only within one history
+	// The sender's record is old. If it is of this history, the request goes on, because the replicas' epochs fence a former primary.
+	case outdated:
 		if stored := k.stored(w.Def.Name); stored == nil || stored.Classify(w.Config.Stamp()) != replica.Covered {
 			return errOtherHistory
 		}

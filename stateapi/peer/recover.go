@@ -46,14 +46,15 @@ type recovery struct {
 	mu        sync.Mutex          // guards all below
 	sources   [][]replica.Peer    // the replica hosts to ask, by shard
 	found     []replica.Replica   // the metadata of each shard; Complete once the shard has arrived
-	undecided map[string][][]byte // the undecided parts, by item.What and then by shard
+	undecided map[string][][]byte // the undecided parts, by kind (whatWriting or whatPrepared) and then by shard
 	bytes     int64
 
-	servesLoads map[replica.Peer]bool // whether each host knows the requests of a load, from its answer to a survey
-	sizes       map[replicaID]int64   // the size of each replica in bytes, from the same answers
+	servesLoads map[replica.Peer]bool // whether each host's release can serve a load, from its answer to a survey
+	sizes       map[replicaID]int64   // each replica's size in bytes, to check that a load fits in memory
 }
 
-// failures counts the attempts at a recovery in one epoch that failed after they had fetched data.
+// failures counts the attempts at a recovery in one epoch that failed after they had fetched data. After maxAwaitedAttempts, clients stop
+// extending their wait.
 type failures struct {
 	epoch uint64
 	count int
@@ -62,12 +63,13 @@ type failures struct {
 // maxAwaitedAttempts is how many attempts at a recovery may fail before clients stop extending their wait for a further attempt.
 const maxAwaitedAttempts = 3
 
-// recover fetches the state into memory, and starts to write it to disk.
+// recover fetches the state from its sources into memory, and starts to write it to disk. It fetches nothing if the record has moved on, if
+// an earlier process has saved this epoch's state, or if the recovery needs a new epoch, which it then requests.
 func (t *task) recover(ctx context.Context, c replica.Config) error {
 	if err := t.peers.storeReady(ctx); err != nil {
 		return err
 	}
-	// The notification may be older than this process, and the state here newer than its sources.
+	// The record is read again, because the notification may be older than this process, and the state here newer than its sources.
 	w, err := t.peers.readRecord(ctx, t.def.Name)
 	if err != nil {
 		return err
@@ -76,13 +78,15 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 		t.peers.Configure(w)
 		return nil
 	}
-	if c.Serves() { // Changes may have been numbered in this epoch, so the recovery needs a new one.
+	// An earlier attempt may have numbered changes in this epoch, so the loss is reported to get a new epoch.
+	if c.Serves() {
 		if err := t.peers.Control.Report(ctx, replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Lost: true}); err != nil {
 			return err
 		}
 		return fmt.Errorf("the recovered state was lost before it was on disk; recovering it again: %w", stateapi.ErrNotReady)
 	}
-	// An earlier process may have reported HasState, which Nimbus can apply at any time. Another fetch would take that state off the disk.
+	// If an earlier process has saved the state in this epoch, it is kept. That process may have told Nimbus so, which Nimbus can apply at
+	// any time, and another fetch would take the state off the disk.
 	local, err := t.peers.Store.Resume(ctx, t.def.Name)
 	if err != nil {
 		return err
@@ -94,7 +98,8 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 	if t.failures.epoch != c.Epoch {
 		t.failures = failures{epoch: c.Epoch}
 	}
-	return t.adopt(ctx, c, !local.Damaged) // A load would replace the damaged files before it is known to succeed.
+	// A damaged local state is fetched whole, because a load would replace its files before the load is known to succeed.
+	return t.adopt(ctx, c, !local.Damaged)
 }
 
 // adopt makes one attempt to fetch the state into memory. If mayLoad is set and the sources allow it, adopt returns before all keys have
@@ -119,13 +124,14 @@ func (t *task) adopt(ctx context.Context, c replica.Config, mayLoad bool) error 
 	if r.fetchedBytes() > 0 {
 		t.failures.count++
 	}
-	if !errors.Is(err, errNewer) { // a source may be at fault
+	if !errors.Is(err, errNewer) { // unless a newer epoch explains the failure, a source may be damaged
 		r.checkForDamage()
 	}
 	return err
 }
 
-// run surveys the sources, and then loads the state or fetches it whole.
+// run seals the sources and asks what they have. It then begins a load if that is possible, and otherwise fetches all keys before the state
+// is used.
 func (r *recovery) run(ctx context.Context, c replica.Config, mayLoad bool) error {
 	offers, allLive, err := r.survey(ctx, c)
 	if err != nil {
@@ -198,7 +204,7 @@ func (r *recovery) logSuccess(began time.Time) {
 		zap.Duration("took", time.Since(began)), zap.Uint64("epoch", r.epoch))
 }
 
-// fetch gets the only replica of each shard, from all hosts in parallel.
+// fetch gets all shards of a state that has only one source for each shard, from all hosts in parallel.
 func (r *recovery) fetch(ctx context.Context) error {
 	plan := map[replica.Peer][]int{}
 	for i, sources := range r.sources {
@@ -249,7 +255,8 @@ func (r *recovery) fetchFrom(ctx context.Context, p replica.Peer, installed repl
 	return nil
 }
 
-// setFound records the metadata of the replica from which a shard has been fetched.
+// setFound records the metadata of the replica from which a shard has been fetched. That marks the shard as fetched, and zero metadata
+// marks it as missing again.
 func (r *recovery) setFound(shard int, c replica.Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -299,7 +306,8 @@ func (r *recovery) resolve(keep func(shard int, part []byte) error) (f shard.Fin
 	if f.Prepared {
 		f.Pending = prepared.Bytes()
 	}
-	if d.Current.Number != 0 { // open resends it, as it would after a restart
+	// A Write that some replicas may lack is stored as unfinished, so that task.open resends it as after a restart.
+	if d.Current.Number != 0 {
 		c := shard.Change{Kind: shard.KindWrite, Batch: current.Bytes()}
 		if d.Current.Kind == replica.Clear {
 			c = shard.Change{Kind: shard.KindDrop}

@@ -57,14 +57,14 @@ type loading struct {
 	recovery *recovery
 	task     *task
 	load     *shard.Load
-	order    [][]replica.Offer // the sources of each shard
+	order    [][]replica.Offer // the sources of each shard, in the order in which to try them
 	cancel   context.CancelCauseFunc
-	began    time.Time // when the transfer began
+	began    time.Time // when the transfer began; only a young load pauses for downloads of code
 
 	epoch uint64 // the newest epoch in which Nimbus lets the load go on; guarded by the task's mu
 
 	mu      sync.Mutex                   // guards all below
-	sources map[replica.Peer]*loadSource // its keys are fixed when the load is planned
+	sources map[replica.Peer]*loadSource // the hosts that the load reads; the set is fixed when the load is planned
 }
 
 // isLoading reports whether keys of the state have yet to arrive. The caller holds mu.
@@ -150,7 +150,8 @@ func (l *loading) keep(shard int, part []byte) error {
 	return l.load.Override(part)
 }
 
-// fetchUndecided gets the undecided parts of the chosen replicas.
+// fetchUndecided fetches the undecided parts of each shard's first source, so that the recovery can keep or drop them before the keys
+// arrive.
 func (l *loading) fetchUndecided(ctx context.Context) error {
 	r := l.recovery
 	plan := map[replica.Peer][]item{}
@@ -282,15 +283,16 @@ func (l *loading) stream(ctx context.Context, p replica.Peer, shard int) error {
 	return verdictError(verdictOf(last, 0, shard))
 }
 
-// request returns the head of a request that reads one shard.
+// request returns the head of a request that reads one shard for the load. It names the epoch, so that a source refuses a primary that has
+// been replaced, and the batches that the source must have, so that a lagging source sends no old keys.
 func (l *loading) request(kind string, shard int) head {
 	l.task.mu.Lock()
 	defer l.task.mu.Unlock()
 	return head{Kind: kind, Task: l.task.def, Items: []item{{Shard: shard, Epoch: l.epoch, Level: l.order[shard][0].Level()}}}
 }
 
-// verdictError returns the error for a source's verdict on a read, or nil for Taken. Only Gap gives stateapi.ErrCorrupt, which rules the
-// source out: a refusal may concern an epoch that this load has just left.
+// verdictError returns the error for a source's verdict on a read, or nil for Taken. Only Gap gives stateapi.ErrCorrupt, after which the
+// load no longer asks that source. Refused does not, because it may concern an epoch that this load has just left.
 func verdictError(v replica.Verdict) error {
 	switch v {
 	case replica.Taken:

@@ -25,7 +25,7 @@ type loadSource struct {
 	ctx    context.Context //nolint:containedctx // ends with the load, or when Nimbus drops the source
 	cancel context.CancelFunc
 
-	// Guarded by the loading's mu.
+	// The mu of the loading to which the source belongs guards link and failed.
 	link   *link // the connection for look-ups; nil until a look-up needs it
 	failed bool  // the last look-up has failed, so the other sources are asked first
 }
@@ -49,7 +49,8 @@ func (s *loadSource) use(ctx context.Context) (context.Context, context.CancelFu
 	}, nil
 }
 
-// LookUp asks the sources of a shard in turn; see shard.Source.
+// LookUp reads keys of shard i that have not arrived yet, from the first source that answers. It may return the values of only the first
+// keys; see shard.Source.
 func (l *loading) LookUp(ctx context.Context, i int, keys [][]byte) (values []shard.Value, errs error) {
 	for _, s := range l.lookUpOrder(i) {
 		values, err := l.lookUpAt(ctx, s, i, keys)

@@ -33,7 +33,8 @@ type saving struct {
 	done  bool // guarded by the task's mu
 }
 
-// recoveryStep returns the action that a recovery needs next, or nil if it only has to wait for the disk or for Nimbus. The caller holds mu.
+// recoveryStep returns the action that a recovery needs next: to fetch the state, or to open it for changes once Nimbus allows that. It
+// returns nil if there is no recovery, or it only has to wait for the disk or for Nimbus. The caller holds mu.
 func (t *task) recoveryStep() func(context.Context, replica.Config) error {
 	switch c := t.config; {
 	case !c.Opened && t.adopted != c.Epoch:
@@ -55,7 +56,8 @@ func (t *task) beginSaving(epoch uint64, store *shard.Adopting) {
 	t.peers.spawn(func(ctx context.Context) { t.save(ctx, s, store) })
 }
 
-// keepSaved notes that an earlier process has written the state of an epoch to disk.
+// keepSaved notes that an earlier process has already recovered the state in an epoch and written it to disk, so that the task reports it
+// to Nimbus without fetching it again.
 func (t *task) keepSaved(epoch uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -96,7 +98,8 @@ func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time
 	loading := t.isLoading()
 	t.mu.Unlock()
 	switch left := quickSave - time.Since(s.began); {
-	case s.done && t.reported == c.Epoch && time.Since(t.reportedAt) < reportPause: // each commit causes a step
+	// Each commit runs this function, so a report that has just been sent is not repeated yet.
+	case s.done && t.reported == c.Epoch && time.Since(t.reportedAt) < reportPause:
 		return time.After(reportPause)
 	case s.done:
 		t.reported = c.Epoch
@@ -110,7 +113,8 @@ func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time
 	return t.report(ctx, replica.Report{Epoch: c.Epoch, InMemory: true, Loading: loading})
 }
 
-// serve opens a recovered state that is not on disk yet, with its sources as its replicas.
+// serve opens a recovered state for changes although it is not on disk yet. The changes go to the recovery's sources, which keep them safe
+// meanwhile. It does nothing if the record has changed since c.
 func (t *task) serve(ctx context.Context, c replica.Config) error {
 	r, err := t.peers.Store.Resume(ctx, t.def.Name)
 	if err != nil {
@@ -122,7 +126,7 @@ func (t *task) serve(ctx context.Context, c replica.Config) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.retired || !t.config.Serves() || t.config.Epoch != c.Epoch || t.adopted != c.Epoch { // step runs again
+	if t.retired || !t.config.Serves() || t.config.Epoch != c.Epoch || t.adopted != c.Epoch { // the record has changed
 		return nil
 	}
 	return t.open(c, r)

@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// gatherAtOnce is how many shards of a task are fetched at the same time. Each has one row in memory.
+// gatherAtOnce is how many shards of a task a recovery fetches at the same time. It bounds the memory for decoding erasure-coded snapshots.
 const gatherAtOnce = 16
 
 // survey seals the sources, and returns their offers by shard. It fails unless the offers can restore every shard, so that no transfer is
@@ -53,8 +53,8 @@ func errLacking(shard int, offers []replica.Offer) error {
 		len(offers), shard, stateapi.ErrNotReady)
 }
 
-// gather fetches a state of which some shard has several sources. If the offers of the survey turn out not to be enough, it surveys all
-// sources and tries once more.
+// gather fetches a state of which some shard has several sources, choosing among the replicas that the sources have offered. If these turn
+// out not to be enough, it asks all sources again, including the dead ones, and tries once more.
 func (r *recovery) gather(ctx context.Context, offers [][]replica.Offer) error {
 	err := r.gatherFrom(ctx, offers)
 	if err == nil || errors.Is(err, errNewer) {
@@ -77,7 +77,7 @@ func isLiveSource(c replica.Config) func(p replica.Peer, shard int) bool {
 	}
 }
 
-// gatherFrom fetches the shards that are still missing.
+// gatherFrom fetches the shards that the recovery still lacks, several at a time, from the replicas that their sources have offered.
 func (r *recovery) gatherFrom(ctx context.Context, offers [][]replica.Offer) error {
 	var group errgroup.Group
 	group.SetLimit(gatherAtOnce)
@@ -89,8 +89,9 @@ func (r *recovery) gatherFrom(ctx context.Context, offers [][]replica.Offer) err
 	return group.Wait()
 }
 
-// checkForDamage runs reportDamage in the background, unless it is already running. Verifying large replicas takes long, and the next
-// attempt at the recovery may succeed meanwhile.
+// checkForDamage has the sources verify their replicas after a failed recovery, and reports the damaged replicas to Nimbus. It does nothing
+// if a check is running. The check runs in the background, because verifying large replicas takes long, and the next attempt at the
+// recovery may succeed meanwhile.
 func (r *recovery) checkForDamage() {
 	t := r.task
 	t.mu.Lock()
@@ -129,7 +130,8 @@ func (r *recovery) ask(ctx context.Context, p replica.Peer, h head) (head, error
 // reportDamage asks the sources of the missing shards to verify their replicas, and reports the damaged replicas to Nimbus. Nimbus can then
 // give the state back to the former primary, which may still have all of it.
 func (r *recovery) reportDamage(ctx context.Context) {
-	offers, _ := r.sealSources(ctx, kindCheck, func(replica.Peer, int) bool { return true }) // Nimbus detects unreachable hosts itself
+	// The errors are ignored, because Nimbus detects unreachable hosts itself.
+	offers, _ := r.sealSources(ctx, kindCheck, func(replica.Peer, int) bool { return true })
 	unsound := map[int][]replica.Peer{}
 	for shard := range offers {
 		for _, o := range offers[shard] {
@@ -183,9 +185,10 @@ func (r *recovery) sealSources(
 	return offers, errs
 }
 
-// gatherShard tries each replica.RecoveryPath of a shard until the shard has been restored.
+// gatherShard restores a shard from the offered replicas. It tries one replica after the other, each with the pieces that its snapshot
+// needs, until one succeeds or a newer epoch has begun.
 func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.Offer) error {
-	turn := shard % max(len(offers), 1) // otherwise the fastest host would send the batches of all shards
+	turn := shard % max(len(offers), 1) // each shard starts with another host, so that no host sends all shards
 	var err error
 	for _, w := range replica.RecoveryPaths(slices.Concat(offers[turn:], offers[:turn])) {
 		err = r.decode(ctx, shard, w)
@@ -234,8 +237,8 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.RecoveryPath
 	return in.end()
 }
 
-// blocks fetches k intact blocks of a row in parallel, and returns them by index. It removes unreachable hosts from w.Holders, so that
-// later rows skip them.
+// blocks fetches in parallel the k intact blocks, each from another piece, that decode one row of an erasure-coded snapshot. It returns
+// them by the index of their piece. It removes unreachable hosts from w.Holders, so that later rows skip them.
 func (r *recovery) blocks(ctx context.Context, shard int, w replica.RecoveryPath, row int64) ([][]byte, error) {
 	blocks, errs := make([][]byte, len(w.Holders)), make([]error, len(w.Holders))
 	untried := make(chan int, len(w.Holders))

@@ -23,7 +23,7 @@ type receiver interface {
 	Clear(shard int) error
 }
 
-// wholeFetch is the receiver of a state that nobody uses until it has arrived.
+// wholeFetch stores arriving images and batches for a recovery that is no load, so that nobody uses the state until all keys have arrived.
 type wholeFetch struct{ *shard.Adopting }
 
 func (w wholeFetch) Apply(_ int, batch []byte) error { return w.Adopting.Apply(batch) }
@@ -78,7 +78,7 @@ func (r *recovery) readAnswer(ctx context.Context, x *exchange, asked head, into
 	}
 }
 
-// incomingShard is the shard whose frames are currently arriving.
+// incomingShard reassembles the images and parts of the shard that a recovery is receiving, and passes them to a receiver.
 type incomingShard struct {
 	recovery *recovery
 	into     receiver
@@ -86,7 +86,8 @@ type incomingShard struct {
 	rest     []byte // the start of an image whose end has not arrived
 }
 
-// frame handles one frame of a shard. The frames of a shard are contiguous, so a frame of another shard ends the current shard.
+// frame handles one frame of a shard: it installs images, applies a committed part, or sets an undecided part aside. It fails if the frame
+// interrupts an incomplete image.
 func (in *incomingShard) frame(it item, body []byte) error {
 	if it.Shard != in.shard || it.What != whatImages {
 		if err := in.end(); err != nil {
@@ -128,7 +129,8 @@ func (in *incomingShard) images(piece []byte) error {
 		}
 		piece = piece[8+n:]
 	}
-	if len(piece) != len(in.rest) { // otherwise rest is up to date, and a long image would be copied once for each chunk
+	// The bytes are copied only if they differ from rest, or a long image would be copied once for each of its chunks.
+	if len(piece) != len(in.rest) {
 		in.rest = slices.Clone(piece)
 	}
 	return nil

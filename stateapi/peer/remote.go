@@ -18,8 +18,8 @@ const (
 	callTimeout = 15 * time.Second
 	// chunkTimeout is how long the transfer of a shard may wait for its next chunk.
 	chunkTimeout = time.Minute
-	// installsAtOnce is how many full snapshots are sent to one peer at the same time. Together with roundsAtOnce it must stay below
-	// maxRequests.
+	// installsAtOnce is how many full snapshots are sent to one peer at the same time. Its sum with roundsAtOnce must stay below
+	// maxRequests, the number of requests that a host serves at once on a connection.
 	installsAtOnce = 16
 )
 
@@ -41,10 +41,10 @@ type remote struct {
 	mu      sync.Mutex // guards all below
 	control *link      // carries changes and syncs
 	bulk    *link      // carries snapshots, so that they do not delay commits
-	newest  int64      // the current generation
+	newest  int64      // the current generation, by which the peer tells these connections from abandoned ones
 }
 
-// links returns the connections of the current generation, and starts a new generation if there is none.
+// links returns the peer's connection for changes and its connection for snapshots. After a reset it makes a new pair, of a new generation.
 func (r *remote) links() (control, bulk *link) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,7 +58,7 @@ func (r *remote) links() (control, bulk *link) {
 	return r.control, r.bulk
 }
 
-// reset ends the generation to which l belongs, which fails the requests in progress on both its connections.
+// reset closes both connections to the peer, which fails the requests in progress on them. It does nothing if l has already been replaced.
 func (r *remote) reset(l *link) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -70,7 +70,8 @@ func (r *remote) reset(l *link) {
 	r.control, r.bulk = nil, nil
 }
 
-// call sends a request on the control connection, and waits for its answer.
+// call sends a request on the connection for changes, and waits at most callTimeout for its answer. Any failure but an error from the peer
+// closes both connections.
 func (r *remote) call(ctx context.Context, h head, body ...[]byte) (head, error) {
 	control, _ := r.links()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

@@ -19,11 +19,13 @@ import (
 const (
 	reserveFile  = "reserve"
 	reserveBytes = 1 << 20
-	// reserveStep is how much of the reserve is released at a time. It is small, since other writers may take whatever is free.
+	// reserveStep is how much of the reserved disk space is released at a time for a write that must succeed. It is small, since other
+	// writers may take whatever is free.
 	reserveStep = 32 << 10
 )
 
-// reserve grows the reserve file to reserveBytes. If the disk has no space for that, the next call tries again.
+// reserve sets reserveBytes of disk space aside in a file, so that the host can still seal and delete replicas on a full disk. If the disk
+// has no space for that, the next call tries again.
 func (k *ReplicaHost) reserve() {
 	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
 		_ = platform.Allocate(f, reserveBytes)
@@ -31,7 +33,8 @@ func (k *ReplicaHost) reserve() {
 	}
 }
 
-// withReserve runs a write. As long as that fails for lack of space, it releases more of the reserve and tries again.
+// withReserve runs a write that must succeed even on a full disk. As long as the write fails for lack of space, it shrinks the file that
+// reserves space and tries again, until that file is empty.
 func (k *ReplicaHost) withReserve(write func() error) error {
 	path := filepath.Join(k.dir, reserveFile)
 	for {

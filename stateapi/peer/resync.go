@@ -29,17 +29,17 @@ import (
 // install is the transfer of one shard to a host: a snapshot, and then the changes that were made meanwhile.
 type install struct {
 	cancel  context.CancelFunc
-	waits   bool           // the transfer is waiting for its turn, so there is no snapshot yet
+	waits   bool           // the transfer is waiting for its turn, so no changes need to be queued yet
 	stripe  replica.Stripe // the stripe of the snapshot, if that is coded
-	pending []byte         // the part that is prepared at the snapshot's position
+	pending []byte         // the shard's part of the Prepare that is pending at the snapshot; sent with it
 	queue   []queued       // the changes since the snapshot began that are still to be sent
 	bytes   int            // the size of the parts in queue
 	memory  int            // the value of bytes above which further parts go into file
 	file    backlogFile
-	fault   error // why a change could not be queued
+	fault   error // why a change could not be queued, which ends the transfer
 
 	progress catchUpProgress
-	singly   bool // the host takes only one change in a request
+	singly   bool // the host runs an older release, which takes only one change in a request
 }
 
 // queued is a change that waits to be sent to a replica after its snapshot.
@@ -55,7 +55,8 @@ type queued struct {
 // longBacklogBytes is the size of the queued changes from which a snapshot disregards the bandwidth limit.
 const longBacklogBytes = 64 << 20
 
-// add queues a change behind the snapshot, if it touches the shard.
+// add queues a change behind the snapshot, in a file if the queue's memory is used up. It does nothing if the change does not touch the
+// shard, or the snapshot has not begun. If the file cannot be written, it cancels the transfer.
 func (in *install) add(r replica.Change, previous uint64, part []byte, shard int) {
 	if in.waits || !r.Touches(shard) {
 		return
@@ -114,7 +115,7 @@ func (t *task) endInstall(at replicaID, in *install) {
 	}
 }
 
-// install starts to send a full snapshot of a shard to a host. The caller holds mu.
+// install starts to send a full snapshot of a shard to a host, unless a transfer to that replica is in progress. The caller holds mu.
 func (t *task) install(at replicaID) {
 	if t.installs[at] != nil {
 		return
@@ -195,15 +196,16 @@ func (t *task) release(ctx context.Context, primary *replica.Primary, shard int,
 	return nil
 }
 
-// maxControlBacklog is the size up to which the changes of a pass go over the control connection. Commits wait for the last passes, which
-// must not queue behind the snapshots of other shards.
+// maxControlBacklog is the size up to which a learner's queued changes go over the connection for commits instead of the connection for
+// snapshots. Commits wait for the last queued changes, which must not be stuck behind the snapshots of other shards.
 const maxControlBacklog = 128 << 10
 
 // catchUp sends the changes that were made since a replica's snapshot began, until the replica is in sync. It works in passes, each of
 // which sends the changes that were made during the previous pass. throttle.go ensures that the passes get shorter.
 func (t *task) catchUp(ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, in *install) error {
 	control, current := t.peers.remote(at.peer).links()
-	if current != bulk { // The snapshot belongs to a generation that has ended.
+	// The connections have been reset since the snapshot was sent, so the transfer has to begin again.
+	if current != bulk {
 		return errUnreachable
 	}
 	defer t.noteProgress(func() { in.progress = catchUpProgress{} })
@@ -313,7 +315,7 @@ func (t *task) sendingWork(awaited bool) (advance func(bytes int), end func()) {
 }
 
 // sendImages replaces a host's replica with a full snapshot. The host switches to the snapshot only on the last frame, which is withheld
-// until release allows it.
+// until any change that the snapshot may contain is certain to survive a recovery.
 func (t *task) sendImages(
 	ctx context.Context, primary *replica.Primary, bulk *link, at replicaID, position replica.Position, in *install,
 ) error {
@@ -323,7 +325,8 @@ func (t *task) sendImages(
 	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
 	replaces := slices.ContainsFunc(forShard(t.config.Copies, at.shard), func(p replica.Peer) bool { return slices.Contains(t.config.Full, p) })
 	t.mu.Unlock()
-	// In these cases, the bandwidth limit would only slow the streams.
+	// The bandwidth limit protects the topologies' streams. It is lifted when it would hurt them instead: commits or a moved task wait for
+	// this replica, the replica replaces a full host, or the queued changes keep growing.
 	urgent := func() bool { return awaited || replaces || t.hasLongBacklog(in) || t.isAwaitedByMove() }
 	advance, end := t.sendingWork(awaited)
 	defer end()

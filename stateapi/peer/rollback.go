@@ -28,10 +28,11 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// Rollback says what has gone back in time. Its value is the name of a file in the ReplicaHost's directory.
+// Rollback says what has gone back in time, as after a restore from a backup: this machine's directory or the cluster state. Its value is
+// the name of the file in the ReplicaHost's directory that lists the states to check.
 type Rollback string
 
-// The kinds of Rollback.
+// These are the things that can go back in time: this machine's state directory, and the cluster state.
 const (
 	OlderDirectory    Rollback = "older-directory"
 	OlderClusterState Rollback = "older-cluster-state"
@@ -41,14 +42,14 @@ const (
 func NoteRollback(dir string, r Rollback) error {
 	path := filepath.Join(dir, string(r))
 	err := atomicfile.Write(path, path+".tmp", 0o600, nil)
-	if errors.Is(err, fs.ErrNotExist) { // There are no states.
+	if errors.Is(err, fs.ErrNotExist) { // The directory does not exist, so there is no state to check.
 		return nil
 	}
 	return err
 }
 
-// loadRollback reads the rollback files, and marks the states that they stand for as unchecked. For a state in both files, OlderDirectory
-// wins.
+// loadRollback reads the files in which NoteRollback has noted that the directory or the cluster state went back in time, and marks their
+// states as unchecked. An empty or damaged file stands for all states. For a state in both files, OlderDirectory wins.
 func (k *ReplicaHost) loadRollback() error {
 	for _, r := range []Rollback{OlderClusterState, OlderDirectory} {
 		text, err := regularfile.ReadFile(filepath.Join(k.dir, string(r)))
@@ -70,7 +71,7 @@ func (k *ReplicaHost) loadRollback() error {
 	return nil
 }
 
-// rollbackOf returns the rollback after which a state has yet to be checked, or "".
+// rollbackOf returns what has gone back in time if a state is still unchecked, and otherwise "".
 func (k *ReplicaHost) rollbackOf(name stateapi.Name) Rollback {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -118,15 +119,16 @@ func saveRollback(path string, names []stateapi.Name) error {
 	return atomicfile.Write(path, path+".tmp", 0o600, text)
 }
 
-// checkAfterRollback decides whether this machine may use its data of a state after a rollback, given that the record w covers the data. It
-// returns false if Nimbus must first mark the data as stale, or if the data has become a conflicting history.
+// checkAfterRollback decides whether this machine may use its data of a state after its directory or the cluster state has gone back in
+// time, given that the record w covers the data. It returns false if Nimbus must first mark the data as stale, or if the data has become a
+// conflicting history.
 func (p *Peers) checkAfterRollback(ctx context.Context, held replica.Claim, w replica.SetRecord) (checked bool, _ error) {
 	k := p.host
 	state := zap.Any("state", w.Def.Name)
 	isOlder := k.rollbackOf(w.Def.Name) == OlderDirectory
 	switch {
 	case isOlder && w.Config.CountsOn(p.Self):
-		p.wakeAuditor() // The auditor reads the record again after disputePause.
+		p.wakeAuditor() // The auditor repeats this check after disputePause, when Nimbus should have acted on the report.
 		return false, p.Control.Report(ctx, replica.Report{Def: w.Def, From: p.Self, Epoch: w.Config.Epoch, Outdated: true})
 	case isOlder && w.Config.Opened && w.Config.Owner == p.Self:
 		p.log.Warn("a keyed state continues from this directory's older data, because no other supervisor has any of it", state)
@@ -136,7 +138,7 @@ func (p *Peers) checkAfterRollback(ctx context.Context, held replica.Claim, w re
 			return false, errAuditRace
 		}
 		k.markChecked(w.Def.Name)
-		return false, errAuditRace // The next audit claims the data.
+		return false, errAuditRace // The audit is repeated, and then reports the data as a conflict.
 	}
 	k.markChecked(w.Def.Name)
 	return true, nil

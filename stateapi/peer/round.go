@@ -23,13 +23,13 @@ import (
 // roundsAtOnce is how many shards a machine codes at the same time.
 const roundsAtOnce = 4
 
-// round is a replica.Round in progress.
+// round is one attempt to erasure-code a shard into a new stripe, with the connections over which its pieces are sent.
 type round struct {
 	replica.Round
 	task     *task
 	primary  *replica.Primary
 	links    []*link                   // the connection to each host, by the index of its piece
-	installs map[replica.Peer]*install // for the hosts in Gaps
+	installs map[replica.Peer]*install // the transfers to the hosts that lack usable data, and so get a new replica
 }
 
 // recode starts a round of erasure coding for each shard that needs a round. The caller holds mu.
@@ -197,7 +197,8 @@ func (r *round) export(ctx context.Context, streams []*exchange) error {
 	return err
 }
 
-// anchor makes the new stripe the snapshot of one host's replica. A replica that had a gap is replaced, and then caught up.
+// anchor makes the new stripe the snapshot of one host's replica. A replica without usable data is replaced, and is then sent the changes
+// since the snapshot began.
 func (r *round) anchor(ctx context.Context, i int) error {
 	t, at := r.task, replicaID{r.Peers[i], r.Shard}
 	h := head{Kind: kindAnchor, Task: t.def, Items: []item{{Shard: r.Shard, Position: r.At, Stripe: r.Stripe}}}

@@ -36,7 +36,8 @@ func (t *task) sendDue() {
 	if t.primary == nil {
 		return
 	}
-	if t.config.Opened { // The sources of a recovery are not rewritten.
+	// No round of erasure coding begins during a recovery, because it would rewrite the sources.
+	if t.config.Opened {
 		t.recode()
 	}
 	for _, p := range t.members() {
@@ -61,12 +62,14 @@ func (t *task) sendDue() {
 	}
 }
 
-// sync brings a host's replicas in sync, and starts a snapshot for each replica that answers Gap.
+// sync compares a host's replicas with the primary's positions, and acts on each verdict. Taken lets the replica receive changes, and Gap
+// leads to a snapshot or a round of erasure coding. Refused fences this primary, and Ahead closes the state as outdated.
 func (t *task) sync(ctx context.Context, primary *replica.Primary, p replica.Peer, syncs []replica.Sync) {
 	h := head{Kind: kindSync, Task: t.def, SetRecord: t.currentRecord()}
 	for _, y := range syncs {
 		it := item{Shard: y.Shard, Epoch: y.Epoch, Position: y.Position, Current: y.Current}
-		if h.SetRecord != nil && h.SetRecord.Config.Opened { // Otherwise the data has just come from these replicas.
+		// The host checks whether this primary is outdated, except during a recovery, whose data has just come from these replicas.
+		if h.SetRecord != nil && h.SetRecord.Config.Opened {
 			it.Knows = y.Knows
 		}
 		h.Items = append(h.Items, it)
@@ -90,10 +93,11 @@ func (t *task) sync(ctx context.Context, primary *replica.Primary, p replica.Pee
 			case replica.Refused:
 				t.newer = max(t.newer, answer.Items[i].Epoch)
 				primary.Answered(p, y.Shard, y.Epoch, 0, replica.Refused)
-			case replica.Behind: // only reads get this verdict
+			case replica.Behind: // a sync never gets this verdict; only the reads of a load do
 			case replica.Gap:
 				primary.Compared(p, y.Shard)
-				if !t.config.Opened || primary.Doubting() { // No replica is replaced until the state is on this disk, and known to be current.
+				// No replica is replaced until the state is on this disk, and is known not to be older than the replicas.
+				if !t.config.Opened || primary.Doubting() {
 					t.pause(p)
 				} else if !primary.Lacks(p, y.Shard) {
 					t.install(replicaID{p, y.Shard})

@@ -75,7 +75,7 @@ type serverConn struct {
 	writing  sync.Mutex
 	conn     net.Conn
 	out      *bufio.Writer
-	incoming map[uint64]*incoming // by request ID; used only by the goroutine that reads the connection
+	incoming map[uint64]*incoming // the snapshots and pieces being received, by request ID; only the reading goroutine uses it
 	source   migrationSource
 	pacer    pacer
 }
@@ -135,7 +135,8 @@ func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 	return ctx.Err()
 }
 
-// session is a connection of a peer, with its generation.
+// session is an open connection of a peer. The host tracks it, so that it can end the connection's requests before it serves a newer
+// generation of that peer's connections.
 type session struct {
 	generation int64
 	conn       net.Conn

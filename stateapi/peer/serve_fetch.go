@@ -40,7 +40,8 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 	for i := range items {
 		items[i].Replica = held[i].Replica
 		items[i].Bytes = held[i].BaseBytes + held[i].tailBytes()
-		if held[i].Stripe != h.Items[i].Stripe { // batches are useless without the snapshot that precedes them
+		// The replica's tail is useless unless the new primary has decoded the stripe that precedes it, or gets a full snapshot with it.
+		if held[i].Stripe != h.Items[i].Stripe {
 			items[i].Replica.Complete = false
 		}
 	}
@@ -132,7 +133,8 @@ func (v *serverConn) sendImages(ctx context.Context, h head, f *os.File, bytes i
 	if info.Size() < bytes {
 		return fmt.Errorf("%s has %d bytes instead of %d: %w", info.Name(), info.Size(), bytes, stateapi.ErrCorrupt)
 	}
-	if tcp, ok := v.conn.(*net.TCPConn); ok { // A frame's head then needs no packet of its own. An error costs only time.
+	// Nagle's algorithm lets a frame's head share a packet with its body. If it cannot be switched on, the transfer is only slower.
+	if tcp, ok := v.conn.(*net.TCPConn); ok {
 		_ = tcp.SetNoDelay(false)
 		defer func() { _ = tcp.SetNoDelay(true) }()
 	}

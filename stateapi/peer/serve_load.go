@@ -21,8 +21,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// readable returns the metadata of the replica that an item of a request names, and the verdict Taken if the request may read the replica.
-// The caller holds filesMu.
+// readable returns the metadata of the replica that a load wants to read, and the verdict: Taken if it may be read, Refused for an older
+// epoch, Behind if it lacks batches that the request requires, and Gap if it is missing, incomplete or erasure-coded. The caller holds
+// filesMu.
 func (k *ReplicaHost) readable(h head, it item) (hostedShard, replica.Verdict) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -101,8 +102,8 @@ type replicaView struct {
 	tail      [][]byte
 }
 
-// openView opens the replica of a request. It reads the tail into memory, because holding filesMu for a whole transfer would let obsolete
-// files fill the disk.
+// openView opens the base and the tail of the replica that a load asks for, unless the verdict is other than Taken. It reads the tail into
+// memory, because holding filesMu for a whole transfer would let obsolete files fill the disk.
 func (k *ReplicaHost) openView(h head) (view replicaView, _ replica.Verdict, _ error) {
 	defer k.wakeCompactor() // to remove the files that could not be removed meanwhile
 	defer k.lockFiles()()

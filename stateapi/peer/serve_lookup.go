@@ -71,7 +71,7 @@ type replicaReader struct {
 // readAhead asks the disk to prefetch the segments of a look-up's later keys while the first key is searched.
 func (r replicaReader) readAhead(keys []byte) {
 	count := 0
-	_ = stateapi.Operations(keys, func(_ byte, key, _ []byte) error { // answer reports a malformed request
+	_ = stateapi.Operations(keys, func(_ byte, key, _ []byte) error { // a malformed request is reported by replicaReader.answer
 		count++
 		if count == 1 || count > maxKeysAhead {
 			return nil
@@ -106,7 +106,8 @@ func (r replicaReader) answer(keys []byte) ([]byte, error) {
 func (r replicaReader) find(key []byte) (shard.Value, error) {
 	hash := segment.Hash(key)
 	if newest, changed := r.index.newest[shortHash(hash)]; changed {
-		for i := int(newest); i >= r.index.cleared; i-- { // Part newest has the key, unless another key has the same short hash.
+		// The index names the newest part with the key's short hash. Older parts are searched only if that hash was another key's.
+		for i := int(newest); i >= r.index.cleared; i-- {
 			v, found, err := r.findInPart(r.held.Tail[i], key)
 			if found || err != nil {
 				return v, err

@@ -23,20 +23,23 @@ import (
 const (
 	freeRun  = 150 * time.Millisecond
 	pacedRun = 1850 * time.Millisecond
-	// pacedPart is the fraction of the rate measured in a free run to which the paced run is limited.
+	// pacedPart is the fraction of its measured full speed to which a transfer is limited, so that look-ups do not queue behind it.
 	pacedPart = 0.85
-	// saturated is the fraction of a free run's time for which the network must have been the bottleneck, or else no paced run follows.
+	// saturated is the fraction of the measuring time for which the network must have been a transfer's bottleneck. Below it the transfer
+	// fills no queue, and is not limited.
 	saturated = 0.9
 )
 
-// pacer limits the sending rate of one connection for as long as the connection sends shards to a load.
+// pacer limits the sending rate of one connection for as long as the connection sends shards to a load, so that the load's look-ups do not
+// queue behind them.
 type pacer struct {
 	mu      sync.Mutex
 	senders int
-	stop    func() // ends the goroutine and waits for it
+	stop    func() // ends the goroutine that runs runPacer, and waits for it
 }
 
-// pace notes that a shard is being sent, until end is called. The connection's pacer runs while any shard is being sent.
+// pace notes that a shard is being sent to a load, until end is called. While any shard is being sent, the connection's rate is limited
+// whenever look-ups would queue behind it.
 func (v *serverConn) pace(ctx context.Context) (end func()) {
 	p := &v.pacer
 	p.mu.Lock()
@@ -61,7 +64,8 @@ func (v *serverConn) pace(ctx context.Context) (end func()) {
 	}
 }
 
-// runPacer alternates between free and paced runs until ctx ends. It gives up on a socket that cannot be paced, which only costs latency.
+// runPacer repeatedly measures a connection's full speed for a moment, and then limits the connection to a little less if look-ups have
+// competed with it, until ctx ends. It gives up on a socket that cannot be limited, which only costs latency.
 func (v *serverConn) runPacer(ctx context.Context) {
 	socket := socketOf(v.conn)
 	if socket == nil {
@@ -106,13 +110,14 @@ type freeRunResult struct {
 	hadLookUps bool
 }
 
-// limit returns the rate for the following paced run in bytes a second, or 0 if the transfer need not be paced. previous is the rate of the
-// preceding free run.
+// limit returns the rate in bytes a second to which the transfer is limited next, or 0 for no limit if no look-up has arrived or the
+// network was not the bottleneck. previous is the rate of the preceding measurement.
 func (r freeRunResult) limit(previous float64) uint64 {
 	if !r.hadLookUps || r.sending < saturated {
 		return 0
 	}
-	return uint64(pacedPart * max(r.rate, previous)) // Lost packets can make one measurement far too low.
+	// The higher of the last two rates counts, because lost packets can make one measurement far too low.
+	return uint64(pacedPart * max(r.rate, previous))
 }
 
 func measureRun(ctx context.Context, socket syscall.RawConn) (freeRunResult, error) {

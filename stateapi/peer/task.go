@@ -25,37 +25,39 @@ type task struct {
 	def   stateapi.Definition
 	wake  chan struct{} // signals run that something has changed
 
-	failures       failures                // the failed attempts of the current recovery; used only by run
-	reported       uint64                  // the last epoch for which a recovered state was reported to be on disk; used only by run
-	migration      replica.MigrationTarget // the outcome of the last migration to this machine; used only by run
-	reportedAt     time.Time               // when Nimbus was last told that the state is on disk; used only by run
-	firstDataEpoch uint64                  // the epoch of reportFirstData's last HasState report, or 0; used only by run
+	failures   failures                // the failed attempts of the current recovery; used only by run
+	reported   uint64                  // the last epoch for which a recovered state was reported to be on disk; used only by run
+	migration  replica.MigrationTarget // the outcome of the last migration to this machine; used only by run
+	reportedAt time.Time               // when Nimbus was last told that the state is on disk; used only by run
+	// firstDataEpoch is the epoch in which Nimbus was last told that a new state has data, or 0. It lets reportFirstData notice that the
+	// report had no effect. Only run uses it.
+	firstDataEpoch uint64
 
 	mu         sync.Mutex         // guards all below; taken before peers.mu, never after
-	asked      bool               // a client wants the state here
+	asked      bool               // a client wants the state here, so Nimbus is asked to create it if necessary
 	retired    bool               // another task has replaced this task, or nobody needs it
 	config     replica.Config     // the newest configuration seen; Epoch is 0 if there is none
 	record     *replica.SetRecord // the record that contains config; it is sent to the replica hosts
 	changed    chan struct{}      // closed and replaced whenever a waiter may be able to continue
-	fault      error              // why the last step failed, or nil
+	fault      error              // why the last step failed, or nil; waiting clients are told
 	primary    *replica.Primary   // nil unless the state is open here
-	start      replica.Start      // the last opening of the state in this process
+	start      replica.Start      // when the state was last opened here, and its newest change then; see Progress
 	adopted    uint64             // the epoch for which a recovery has brought the state into memory
 	saving     *saving            // the write of the recovered state to disk
 	loading    *loading           // the transfer of the recovered state's keys, until it has ended
 	loadFailed bool               // the last load was given up, so the next recovery fetches all keys first
-	checking   bool               // the sources of a recovery are looking for damage
+	checking   bool               // the sources are verifying their replicas after a failed recovery
 	newer      uint64             // the highest epoch that a replica has named when refusing this machine
 	hasData    bool               // a change of the open state is on this machine's disk
-	wasOpen    bool               // the state has been open in this process
-	outdatedIn uint64             // the epoch in which a replica was found to be ahead of this machine
+	wasOpen    bool               // the state has been open in this process, so it is no longer fresh from a recovery
+	outdatedIn uint64             // the epoch in which a replica had a change that this machine lacks
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
 	early    bool                  // the change that is being written may be sent already
 	parts    [][]byte              // the batch of the change in progress, by shard
 	prepared [][]byte              // the batch that is prepared on this machine's disk, by shard
 	busy     map[replica.Peer]bool // the hosts with a change or a sync in flight
-	pauses   map[replica.Peer]bool // the hosts to which a request has just failed
+	pauses   map[replica.Peer]bool // the hosts that get no request for retryPause, because one has just failed
 
 	installs map[replicaID]*install // the snapshots that are being sent
 	coding   uint64                 // bit i is set while a round of shard i runs or waits for its turn
@@ -67,12 +69,13 @@ type replicaID struct {
 	shard int
 }
 
-// changeNote is what the store journals with each change. It is stored as JSON.
+// changeNote is what the store journals with each change, as JSON, so that a restarted primary can resend the change under the same number.
 type changeNote struct {
 	Record replica.Change
 }
 
-// progressMark records how far the replicas of a state have come. The store keeps it, as JSON, with the state.
+// progressMark records up to which change all replicas of a state have come, so that a restarted primary knows where to continue. The store
+// keeps it, as JSON, with the state.
 type progressMark struct {
 	Number uint64             // the number of the newest change
 	Epoch  uint64             // the epoch in which the mark was made
@@ -90,7 +93,8 @@ func (t *task) configure(w replica.SetRecord) bool {
 	if c.Epoch < t.config.Epoch || c.Epoch == t.config.Epoch && (t.config.Opened || !c.Opened) {
 		return true
 	}
-	// Nimbus up to gust 0.3.0 marks a record Opened within the epoch in which the primary serves, which cannot change its replicas.
+	// A newer record in the same epoch comes from Nimbus up to gust 0.3.0, which marks a recovery as Opened without a new epoch. A Primary
+	// takes new replica hosts only with a new epoch, so the state must then be opened again.
 	sameEpoch := c.Epoch == t.config.Epoch
 	keepsServing := t.config.Serves() && c.Serves() && c.Epoch == t.config.Epoch+1 // Nimbus has dropped a lost source
 	t.config = c
@@ -128,7 +132,7 @@ func (t *task) hasRecord() bool {
 	return t.config.Epoch != 0
 }
 
-// currentRecord returns the record to send with a request that begins an epoch.
+// currentRecord returns the task's newest replica-set record, which a replica host must get with the first request of an epoch.
 func (t *task) currentRecord() *replica.SetRecord {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -155,7 +159,7 @@ func (t *task) end() {
 		t.loading.cancel(errSuperseded)
 	}
 	t.stepDown()
-	t.notify() // run ends
+	t.notify() // wakes task.run, which then returns
 	t.peers.mu.Lock()
 	defer t.peers.mu.Unlock()
 	if t.peers.tasks[t.def.Name] == t {
@@ -240,11 +244,14 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.relinquish(ctx, c)
 	case !open && c.Opened:
 		err = t.resume(ctx)
-	case !c.Opened && c.AwaitsSources(): // Nimbus begins a new epoch when the sources return.
+	// Too few sources are alive for a recovery. Nimbus begins a new epoch when they return.
+	case !c.Opened && c.AwaitsSources():
 		err = errLostHere
 	case recovering != nil:
 		err = recovering(ctx, c)
-	case c.Serves() && progress != nil && !saved: // Nimbus may refuse, but it opens a state that is on disk.
+	// A recovering primary asks to drop failed sources only until the state is on disk. Nimbus may refuse that request, whereas it always
+	// accepts the report that the state is on disk.
+	case c.Serves() && progress != nil && !saved:
 		return t.report(ctx, *progress)
 	case !c.Opened:
 		return t.reportRecovery(ctx, c)
@@ -256,7 +263,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.report(ctx, *progress)
 	case recoded:
 		return t.report(ctx, replica.Report{Epoch: c.Epoch, Recoded: true})
-	case unreported && time.Since(t.reportedAt) < reportPause: // each commit causes a step
+	// Each commit causes a step, so a report that has just been sent is not repeated yet.
+	case unreported && time.Since(t.reportedAt) < reportPause:
 		return time.After(reportPause)
 	case unreported:
 		return t.reportFirstData(ctx, c)
@@ -270,7 +278,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 // holds mu.
 func (t *task) hasUnreportedData() bool {
 	c := t.config
-	// In its first epoch, a state that is missing from the disk is taken for a new one. With replicas, that epoch ends by itself.
+	// In its first epoch, a state that is missing from the disk is taken for a new one. A state with learners leaves that epoch when they
+	// are reported, but a state without learners needs a report of its data.
 	staysNew := c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
 	countsAsEmpty := staysNew || c.Unwritten
 	return t.hasData && countsAsEmpty

@@ -17,27 +17,30 @@ import (
 )
 
 const (
-	// learnerTimeout is how long after a learner's last answer changes still wait for it, beyond its usual round trip.
+	// learnerTimeout is how long commits are still slowed down for a learner that is catching up and has stopped answering, beyond its
+	// usual round trip.
 	learnerTimeout = 2 * time.Second
-	// firstHold is the longest time for which one change waits for a learner at first. Each pass that fails to get shorter doubles that
-	// time, up to maxHold.
+	// firstHold is the longest time for which one change waits at first, so that a learner can catch up. That time doubles, up to maxHold,
+	// whenever a pass over the learner's queued changes fails to shrink the queue.
 	firstHold = 200 * time.Millisecond
 	maxHold   = 5 * time.Second
 )
 
-// catchUpProgress is the state of the throttle for one learner during task.catchUp. It is zero before and after the catch-up.
+// catchUpProgress tracks how a learner works off the changes queued behind its snapshot, to decide how long new changes wait for it. It is
+// zero before and after the catch-up.
 type catchUpProgress struct {
-	pass       int       // the number of the current pass, counted from 1
-	sent       int       // the changes that the learner has taken in this pass
+	pass       int       // the number of the current pass over the queued changes, counted from 1
+	sent       int       // the changes that the learner has taken in this pass; every two allow one new change
 	exempt     int       // the queued changes that the throttle ignores, because they were made while the learner did not answer
-	lastAnswer time.Time // when the learner last answered
-	// roundTrip is how long the sync at the end of the previous pass took.
+	lastAnswer time.Time // when the learner last answered; changes do not wait long for a silent learner
+	// roundTrip is how long the learner's last sync took. A distant learner gets that much more time to answer.
 	roundTrip time.Duration
-	length    int           // the number of changes in this pass
+	length    int           // the number of changes in this pass, to tell whether the next pass is shorter
 	hold      time.Duration // the longest time for which one change waits for the learner
 }
 
-// nextPass returns the progress at the beginning of the next pass, which has to send length changes.
+// nextPass returns a learner's progress at the beginning of the next pass, which has to send length queued changes. It doubles the time for
+// which a new change may wait if the throttle has failed to shrink the queue by a quarter.
 func (p catchUpProgress) nextPass(length int, now time.Time) catchUpProgress {
 	hold := max(p.hold, firstHold)
 	wasThrottled := p.pass > 1
@@ -63,7 +66,8 @@ func (p catchUpProgress) holdsUntil(queued int) time.Time {
 	return p.lastAnswer.Add(p.timeout())
 }
 
-// taken returns the progress after the learner has taken another change.
+// taken returns the progress after the learner has taken another queued change. If the learner had timed out, the changes that were queued
+// meanwhile are not held against the client.
 func (p catchUpProgress) taken(queued int, now time.Time) catchUpProgress {
 	if now.Sub(p.lastAnswer) >= p.timeout() {
 		p.exempt = queued

@@ -65,7 +65,8 @@ func commonName(store keystore.File) (string, error) {
 	return leaf.Subject.CommonName, nil
 }
 
-// offer returns the suffix of this machine's greeting: offersTLS, requiresTLS, or "" without TLS.
+// offer returns the suffix of this machine's greeting, which tells the other side whether TLS is optional (offersTLS), required
+// (requiresTLS) or off ("").
 func (t *TLS) offer() string {
 	switch {
 	case t == nil:

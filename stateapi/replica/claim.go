@@ -43,7 +43,7 @@ type Claim struct {
 	Primary bool   `json:"primary,omitempty"`
 	Entries uint64 `json:"entries,omitempty"`
 	Used    int64  `json:"used,omitempty"`
-	// Replica is set if the sender has replicas of some of the state's shards.
+	// Replica is set if the sender has complete replicas of some of the state's shards, which Nimbus may use when it rebuilds the record.
 	Replica bool `json:"replica,omitempty"`
 	// Epoch is the newest epoch that the data has seen, and Last is the number of the data's newest change.
 	Epoch uint64 `json:"epoch,omitempty"`
@@ -73,8 +73,9 @@ func (w SetRecord) Rivals(claims []Claim) []Claim {
 	return slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return !c.HasData() || w.Accounts(c) })
 }
 
-// rebuilt replaces a missing or outdated record with the newest claimed record that accounts for all claimed data in this site. If no
-// claimed record does, rebuilt returns w unchanged, and the claims stay a conflict.
+// rebuilt replaces a missing or outdated record with the newest claimed record that accounts for all claimed data in this site. If there is
+// no record and all data predates history IDs, it makes a record for the only claiming primary, provided that no replica is ahead of that
+// primary. Otherwise it returns w unchanged, and the claims stay a conflict.
 func (w SetRecord) rebuilt(v View) SetRecord {
 	rivals := slices.DeleteFunc(w.Rivals(v.Claims), func(c Claim) bool { return c.Site != "" })
 	if !w.Exists() && len(rivals) == 0 {
@@ -123,7 +124,8 @@ func (w SetRecord) hasCurrentHosts(claims []Claim) bool {
 	return !ahead || slices.ContainsFunc(claims, func(c Claim) bool { return c.Primary && c.From == w.Config.Owner })
 }
 
-// recordOf makes a record without replicas for a primary that has data but no stored record. Its epoch is the newest in any claim.
+// recordOf makes a record without replicas for a primary that claims data but has no stored record, so that the state can continue from
+// that data. The record's epoch is the newest in any claim.
 func recordOf(primary Claim, claims []Claim) SetRecord {
 	c := Config{Epoch: 1, Begun: 1, Owner: primary.From, Opened: true}
 	for _, claim := range claims {
@@ -140,11 +142,11 @@ func (w SetRecord) replacedBy(base SetRecord, v View) SetRecord {
 	next.Config = base.Config.sized(int(base.Def.Shards))
 	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
 	next.Config.Heir = MigrationTarget{}
-	next.Config.Unwritten = false // A supervisor's stored record may be older than its data.
+	next.Config.Unwritten = false // Unwritten is cleared, because the claimed record may predate the state's first data.
 	return next.labelled(base, v)
 }
 
-// newestEpoch returns the highest epoch of the record, of a removed state and of all claims.
+// newestEpoch returns the highest epoch of the record, of a removed state and of all claims. A rebuilt or new record must exceed it.
 func (w SetRecord) newestEpoch(v View) uint64 {
 	epoch := max(w.Config.Epoch, v.After)
 	for _, c := range v.Claims {
@@ -153,8 +155,8 @@ func (w SetRecord) newestEpoch(v View) uint64 {
 	return epoch
 }
 
-// continues reports whether the record is, or descends from, the record that an operator looked at before choosing a history. seen is the
-// stamp of that record, or zero if the operator saw no record.
+// continues reports whether the record is, or descends from, the record that an operator looked at before choosing a history. The choice is
+// ignored otherwise. seen is the stamp of that record, or zero if the operator saw no record.
 func (w SetRecord) continues(seen Stamp) bool {
 	if seen == (Stamp{}) || !w.Exists() {
 		return seen == Stamp{} && !w.Exists()
@@ -196,8 +198,9 @@ func (w SetRecord) resolved(v View, keep Peer) SetRecord {
 	return next.discardingClaims(rivals)
 }
 
-// RecordFor returns the record from which a state continues if an operator keeps the data of the chosen claim. It returns false for
-// replicas without a history ID whose primary is absent, because nothing shows whether their shards belong together.
+// RecordFor returns the record from which a state continues if an operator keeps the data of the chosen claim. It returns false if no claim
+// has a usable record for that data. Replicas that come without any record are not enough, because nothing shows whether their shards
+// belong together.
 func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 	if chosen.Record == nil {
 		w := recordOf(chosen, claims)
@@ -211,7 +214,8 @@ func RecordFor(chosen Claim, claims []Claim) (SetRecord, bool) {
 // discardingClaims lists as discarded the history of every claim that the record does not account for, so that its data may be deleted.
 func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
 	rivals := w.Rivals(claims)
-	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) }) // a history's newest stamp covers its older stamps
+	// The newest stamps come first, because discarding a history up to a stamp also discards its older stamps.
+	slices.SortFunc(rivals, func(a, b Claim) int { return b.Stamp.Compare(a.Stamp) })
 	for _, c := range rivals {
 		if !w.Accounts(c) {
 			w = w.discarding(c.history())
@@ -220,8 +224,8 @@ func (w SetRecord) discardingClaims(claims []Claim) SetRecord {
 	return w
 }
 
-// withoutRivals returns the view in which the senders of conflicting claims are marked Rival and Full, so that they get no replicas of the
-// record's history.
+// withoutRivals returns the view in which the senders of conflicting claims are marked Rival and Full, so that no replicas of the record's
+// history are placed on them. If there is a conflicting claim, the view also forbids the state to begin empty.
 func (v View) withoutRivals(rivals []Claim) View {
 	v.disputed = len(rivals) > 0
 	if v.disputed {

@@ -24,16 +24,19 @@ type Config struct {
 	Begun uint64 `json:"begun"`
 	// Owner is the primary.
 	Owner Peer `json:"owner"`
-	// Opened is set once the primary has the state on its disk. Before that, the primary acknowledges changes only while Serves returns
-	// true.
+	// Opened is set once the primary has the state on its disk. Until then a recovery is in progress, and the primary acknowledges changes
+	// only with Nimbus's permission (Serves).
 	Opened bool `json:"opened"`
-	// Serving is an epoch in which the primary may accept changes before Opened is set; see serving.go.
+	// Serving is the epoch in which Nimbus lets a recovering primary accept changes before the state is on its disk. The permission holds
+	// only while Serving equals Epoch.
 	Serving uint64 `json:"serving,omitempty"`
-	// Loading is set, together with Serving, if the primary had not received all keys when it began to accept changes.
+	// Loading is set if a recovering primary was allowed to accept changes (Serving) before all keys had arrived. Nimbus then drops a
+	// source that fails, so that the transfer can go on from the other sources.
 	Loading bool `json:"loading,omitempty"`
 	// Sources are the replica hosts from which a new primary recovers the state. They matter only until Opened is set.
 	Sources [][]Peer `json:"sources,omitempty"`
-	// Unsound are the hosts in Sources on which the current recovery has found no usable replica.
+	// Unsound are the hosts in Sources on which the current recovery has found no usable replica. They stay sources, and are listed so that
+	// Nimbus can tell an operator what the task waits for.
 	Unsound [][]Peer `json:"unsound,omitempty"`
 	// Former is the last primary that had the state. It keeps its data until Opened is set, in case the recovery fails.
 	Former Peer `json:"former,omitempty"`
@@ -46,7 +49,8 @@ type Config struct {
 	Unwritten bool `json:"unwritten,omitempty"`
 	// Copies are the replica hosts that have every acknowledged change. Each commit waits for them.
 	Copies [][]Peer `json:"copies,omitempty"`
-	// Eligible are replica hosts that are dead or block commits, but still have every acknowledged change; see eligible.go.
+	// Eligible are replica hosts that are dead or block commits, but still have every acknowledged change. A recovery may use them, so
+	// commits wait for them until Nimbus has made them stale; see eligible.go.
 	Eligible [][]Peer `json:"eligible,omitempty"`
 	// Stale are the hosts whose replicas may lack acknowledged changes. StalePrimaries are the former primaries whose data may lack
 	// acknowledged changes. Each list ends with the supervisor that became stale last; see stale.go.
@@ -63,7 +67,8 @@ type Config struct {
 	Data int `json:"data,omitempty"`
 	// Need is the highest k of an erasure code that a replica may still use. A recovery needs that many replicas of each shard.
 	Need int `json:"need,omitempty"`
-	// Full are the hosts in Copies whose disks are full. They would block the rounds of an erasure code; see full.go.
+	// Full are the hosts in Copies whose disks are full. They cannot store a new erasure-coded piece, so the primary sends the learners of
+	// their shards full snapshots instead; see full.go.
 	Full []Peer `json:"full,omitempty"`
 
 	// Heir is the target of a migration, if there is one.
@@ -71,13 +76,14 @@ type Config struct {
 	History History         `json:"history,omitzero"`
 	// Next is the supervisor that becomes the primary as soon as its replicas have been rebuilt elsewhere; see move.go.
 	Next Peer `json:"next,omitempty"`
-	// Load is the ID of the import (a load) that staged the state's first data. It is empty if the state began empty.
+	// Load is the ID of the import that staged the state's first data. It tells supervisors which staged data to use as the state, and is
+	// empty if the state was not imported.
 	Load string `json:"load,omitempty"`
 }
 
 // Site is the input from which Nimbus places one task's replicas.
 type Site struct {
-	Task   string      // the task's name, for Place
+	Task   string      // the task's name, which Place hashes to rank the hosts
 	Shards int         // the task's number of shards
 	Copies int         // the wanted number of replicas of each shard
 	Data   int         // the wanted k of the erasure code; 0 means full replicas
@@ -111,7 +117,8 @@ func First(s Site, after uint64, primary Peer) Config {
 	return c.withLearners(s)
 }
 
-// sized returns c with deep copies of all lists, each with one entry for each shard.
+// sized returns c with its own copies of Sources, Copies, Joining and Learners, each with one entry for each shard, so that the caller can
+// change these lists in place.
 func (c Config) sized(shards int) Config {
 	for _, lists := range []*[][]Peer{&c.Sources, &c.Copies, &c.Joining, &c.Learners} {
 		next := make([][]Peer, shards)
@@ -132,7 +139,8 @@ func (c Config) withLearners(s Site) Config {
 	}
 	placed := Place(s.Task, s.Shards, s.Copies, c.excludedHost(), s.Live, kept)
 	if len(placed) > 0 {
-		c = c.withCode(s, min(s.Copies, len(placed[0])+c.fewestFull(s))) // A full host keeps its pieces.
+		// Full hosts get no new replicas but keep their pieces, so they count among the machines of the erasure code.
+		c = c.withCode(s, min(s.Copies, len(placed[0])+c.fewestFull(s)))
 	}
 	for i, peers := range c.withExtraSuccessors(s, placed, kept) {
 		// Learners keep their order, because the next call of Place depends on it.
@@ -152,8 +160,8 @@ func (c Config) withLearners(s Site) Config {
 	return c
 }
 
-// Reported moves the learners that a primary has reported to be in sync to Joining. ready is indexed by shard. It returns false if the
-// sender is not the primary, or if nothing changes.
+// Reported moves the learners that a primary has reported to be in sync to Joining, in a new epoch. ready is indexed by shard. It returns
+// false if the sender is not the primary, or if none of the hosts is still a learner.
 func (c Config) Reported(primary Peer, ready map[int][]Peer) (Config, bool) {
 	if c.Owner != primary {
 		return c, false
@@ -173,7 +181,8 @@ func (c Config) Reported(primary Peer, ready map[int][]Peer) (Config, bool) {
 	return next, changed
 }
 
-// HasState applies the report that the primary of an epoch has the state on its disk. It returns false if that epoch has passed.
+// HasState applies the report that the primary of an epoch has the state on its disk: it marks the state Opened, which ends a recovery, and
+// makes a former primary's data stale. It returns false if that epoch has passed.
 func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
@@ -215,7 +224,8 @@ func (c Config) Repair(s Site) (Config, bool) {
 	return next, !next.hasSameHosts(c) || next.Data != c.Data
 }
 
-// hasSameHosts reports whether two configurations of an opened state have the same lists of hosts.
+// hasSameHosts reports whether two configurations of an opened state have the same lists of hosts, so that Repair can tell whether it has
+// changed anything.
 func (c Config) hasSameHosts(o Config) bool {
 	same := func(a, b [][]Peer) bool { return slices.EqualFunc(a, b, slices.Equal) }
 	current := same(c.Copies, o.Copies) && same(c.Joining, o.Joining) && same(c.Learners, o.Learners)

@@ -82,8 +82,9 @@ func (w SetRecord) site(v View) Site {
 	return s
 }
 
-// applyReport applies one report. Apart from an operator's reports, a migration target's reports and Report.Outdated, it ignores a
-// report that does not come from the primary in the current epoch.
+// applyReport returns the record after one report. While the state does not exist, only a request for it from the task's supervisor counts,
+// and creates it. Otherwise a report must come from the primary in the current epoch, except for removals, an operator's choices, a
+// migration target's reports and Report.Outdated.
 func (w SetRecord) applyReport(v View, r Report) SetRecord {
 	c := w.Config
 	if c.Epoch == 0 || c.Owner == "" {
@@ -103,16 +104,18 @@ func (w SetRecord) applyReport(v View, r Report) SetRecord {
 		}
 		w = w.discarding(c.fullHistory())
 		next, ok = Config{Epoch: c.Epoch + 1}, true
-	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From): // The target waits for its replicas to be rebuilt elsewhere.
+	// The switch to the migration target waits until the replicas that the target hosts are rebuilt elsewhere.
+	case r.Heir.Stage == Complete && c.wouldReplace(w.site(v), r.From):
 	case r.Heir.Stage == Complete && c.lacksRoomToMove(w.site(v), r.From):
-	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner): // The target is lost, so the source stays the primary.
+	// The migration target is lost, so the old primary keeps the state.
+	case r.Heir.Stage == Complete && !w.site(v).alive(r.From) && w.site(v).works(c.Owner):
 	case r.Heir.Stage != 0:
 		next, ok = c.applyMigrationReport(r.From, r.Heir)
 	case r.Keep == KeepStale && r.Seen == c.Stamp():
 		return w.fromStale(v)
 	case r.Outdated && r.Epoch == c.Epoch:
 		next, ok = c.withOutdated(w.site(v), r.From)
-	case r.Epoch != c.Epoch || r.From != c.Owner: // the report is out of date
+	case r.Epoch != c.Epoch || r.From != c.Owner: // the report is from another epoch or not from the primary, and is ignored
 	default:
 		return w.applyPrimaryReport(v, r)
 	}
@@ -129,7 +132,8 @@ func (w SetRecord) applyPrimaryReport(v View, r Report) SetRecord {
 	ok := false
 	switch {
 	case (r.Came != "" || r.Fetched != nil) && c.Opened:
-		if r.bringsKeys() && c.awaitsReplicas(w.Copies) { // The other site gives up its copies once the arrival is recorded.
+		// The other site deletes its copies once the keys' arrival is recorded, so that waits for the replicas in this site.
+		if r.bringsKeys() && c.awaitsReplicas(w.Copies) {
 			return w
 		}
 		return w.filled(r)
@@ -175,7 +179,8 @@ func (w SetRecord) withNewHistory(s Site, v View, primary Peer) SetRecord {
 // report until Nimbus has recorded it.
 func (r Report) bringsKeys() bool { return r.Came != "" || r.Fetched != nil && *r.Fetched != Stamp{} }
 
-// filled records that the primary has imported all keys from another site. The epoch rises, so that the supervisors store the new record.
+// filled records that the primary has finished filling the state from another site, whether or not that site had keys. The epoch rises, so
+// that the supervisors store the new record.
 func (w SetRecord) filled(r Report) SetRecord {
 	if r.Came != "" {
 		w.Came = r.Came
@@ -199,9 +204,10 @@ func (w SetRecord) WithLeft(site string, v View) SetRecord {
 	return next.labelled(w, v)
 }
 
-// move makes the task's supervisor the primary, if the state can be recovered there. A state that was configured without replicas and has
-// lost its primary begins empty, as Redundancy.Warning told its submitter. A dataflow's state waits instead, because the job would take the
-// loss of all its states for a first start and repeat its output.
+// move makes the supervisor to which the task is assigned the primary, if the state can be recovered there. Otherwise the record stays as
+// it is and the task waits, with one exception: a state that was configured without replicas, has lost its primary and has no other data
+// begins empty. A dataflow's state never does, because the job would take the loss of all its states for a first start and repeat its
+// output.
 func (w SetRecord) move(s Site, v View) SetRecord {
 	next, ok := w.Config.Succeed(s, v.Home)
 	if !ok && w.Copies == 0 && !w.Config.HasOtherData() && !s.alive(w.Config.Owner) && !v.disputed && !v.StandIn && w.Def.Encoder != stateapi.DataflowEncoder {

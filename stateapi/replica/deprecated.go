@@ -42,7 +42,7 @@ func (w Word) Judge(s Stamp) Standing {
 	return w.Classify(s)
 }
 
-// MayOvertake always returns false: no snapshot goes to a learner before the change in progress is Certain.
+// MayOvertake always returns false. It used to let a learner get its snapshot while a change was stalled.
 //
 // Deprecated: A primary goes on without the hosts that stall a change. Use [Config.Dispensable].
 func (o *Primary) MayOvertake(int, Position, Peer) bool { return false }

@@ -12,6 +12,25 @@
 // Three released fields are spelled differently: Owner is the primary, Copies are the replicas, and Heir is the migration target.
 // Config.Doubted and Primary.Doubting both mean that the primary's data has yet to be verified.
 //
+// # Terms
+//
+//   - A batch is the puts and deletes of a change, and a part is one shard's share of it. A Prepare stores a batch until a Commit or
+//     Rollback. A Write needs no commit, and is final once all replicas are known to have it. Until then, either change is undecided.
+//   - A [Position] is a shard's progress through the changes. Its [Level] is the last committed Prepare and the last final Write, which
+//     determine the shard's keys.
+//   - A [Sync] compares a replica with the primary. The replica's [Verdict] is Taken if it is in sync, Gap if it needs a snapshot, and
+//     Refused if it has seen a newer epoch. To seal a replica is to make it refuse older epochs.
+//   - The members of a shard are its replicas and learners. A member is awaited if commits wait for it. A learner that is in sync is listed
+//     in Joining, and then in Copies.
+//   - A state is Opened once its primary has it on disk. Until then the primary recovers it from the sources, which are the replica hosts
+//     that the record lists. A primary that already commits meanwhile is said to serve.
+//   - A full host is a replica host whose disk is full or slow. A full replica or snapshot is one without an erasure code.
+//   - A round codes a shard's snapshot into a new stripe. It first stages a piece on each host, and then anchors each replica, which makes
+//     the staged piece that replica's snapshot.
+//   - A [Stamp] names one version of a record, and marks the data written under it. A record covers the data of its own and its ancestors'
+//     stamps. A [Term] is one period of a Nimbus's leadership.
+//   - An import (called a load in names) stages a state: it stores the data under a temporary name until a record names the import.
+//
 // # Replication
 //
 // The invariant is that every replica in Config.Copies and Config.Eligible has every acknowledged change of its shard. There is no quorum, so one complete

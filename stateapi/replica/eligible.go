@@ -68,7 +68,7 @@ func (s Site) isOut(p Peer) bool {
 }
 
 // withEligible moves the replica hosts that are dead or block commits from Copies to Eligible, and moves back the hosts that work again. It
-// drops the hosts that hold a conflicting history. It changes c's lists in place, so c must come from sized.
+// drops the hosts that hold a conflicting history. It changes c's lists in place, so c must be a copy from Config.sized.
 func (c Config) withEligible(s Site) Config {
 	isRival := func(p Peer) bool {
 		host, _ := s.find(p)
@@ -84,7 +84,8 @@ func (c Config) withEligible(s Site) Config {
 }
 
 // forOlderPrimary moves hosts to Stale at once if the primary runs an older release, which never asks to go on without them. That concerns
-// the eligible hosts, and under a legacy primary also the full hosts. c must come from sized.
+// the eligible hosts, and also the hosts with full disks if that release cannot replace them (Candidate.Legacy). It changes c's lists in
+// place.
 func (c Config) forOlderPrimary(s Site) Config {
 	primary, _ := s.find(c.Owner)
 	if primary.IgnoresEligible {
@@ -115,7 +116,8 @@ func (c Config) Dispensable(o *Primary) []Peer {
 	}
 	hosts := slices.DeleteFunc(o.refusing(), func(p Peer) bool { return !c.isBeingReplaced(p) })
 	waits := slices.ContainsFunc(o.Waiting(), func(p Peer) bool { return listsAny(c.Eligible, p) })
-	// The rounds of an erasure code need every host, and the look-ups of a load may wait for any source.
+	// Eligible hosts are also dropped before a commit waits for them if they would block other work: a round of erasure coding needs every
+	// host, and a primary that is still recovering may read keys from any source.
 	if waits || c.Need > 0 || c.Serves() {
 		hosts = append(hosts, slices.Concat(c.Eligible...)...)
 	}
@@ -124,7 +126,8 @@ func (c Config) Dispensable(o *Primary) []Peer {
 }
 
 // goesOnWithout applies the primary's request to commit without some hosts, whose replicas become stale. Nimbus agrees for an eligible host
-// that is still dead or blocking, and for a full host that is being replaced. goesOnWithout returns false if Nimbus agrees for no host.
+// that is still dead or blocking, and for a full host that is being replaced. A primary that commits during its recovery loses all failed
+// sources at once. goesOnWithout returns false if Nimbus agrees for no host.
 func (c Config) goesOnWithout(s Site, hosts []Peer) (Config, bool) {
 	if c.Serves() && c.Eligible != nil {
 		return c.withWorkingSources(s)

@@ -92,8 +92,8 @@ func (c Config) withCode(s Site, machines int) Config {
 	return c
 }
 
-// Recoded applies the report that the primary has converted all replicas to the code of an epoch. It returns false if that epoch has
-// passed, or if nothing changes.
+// Recoded applies the report that the primary has converted all replicas to the erasure code of an epoch, after which a recovery needs only
+// as many replicas as that code requires. It returns false if that epoch has passed, or if nothing changes.
 func (c Config) Recoded(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch || c.Need == c.Data {
 		return c, false

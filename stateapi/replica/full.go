@@ -13,7 +13,8 @@ package replica
 
 import "slices"
 
-// refusing returns the full hosts for which the primary waits, and which have failed a request or need a snapshot.
+// refusing returns the hosts with full disks that hold up the change in progress, because they have failed a request or need a snapshot.
+// The primary may ask Nimbus to drop them.
 func (o *Primary) refusing() []Peer {
 	waiting := o.Waiting()
 	var hosts []Peer
@@ -47,15 +48,16 @@ func (s Site) isFull(p Peer) bool {
 	return host.Full
 }
 
-// isLegacy reports whether a supervisor is alive and has Candidate.Legacy set.
+// isLegacy reports whether a supervisor is alive and runs an old release, which cannot replace a full host and does not know
+// Config.Unwritten.
 func (s Site) isLegacy(p Peer) bool {
 	host, _ := s.find(p)
 	return host.Legacy
 }
 
-// fullUnderLegacyPrimary returns the replica hosts with full disks, or nil if too few other hosts have room for their replicas. A legacy
-// primary withholds snapshots while a change is stalled, so a full host would block its own successor. The caller therefore drops the full
-// hosts before they are replaced, which CheckSafety reports.
+// fullUnderLegacyPrimary returns the replica hosts with full disks, or nil if too few other hosts have room for their replicas. A primary
+// of an old release (Candidate.Legacy) withholds snapshots while a change is stalled, so a full host would block its own successor. The
+// caller therefore drops the full hosts before they are replaced, which CheckSafety reports.
 func (c Config) fullUnderLegacyPrimary(s Site) []Peer {
 	others := 0
 	for _, host := range s.Live {
@@ -69,8 +71,8 @@ func (c Config) fullUnderLegacyPrimary(s Site) []Peer {
 	return c.fullHosts(s)
 }
 
-// withoutSurplus returns the replica hosts that a shard keeps: the hosts that are also in placed, and as many hosts with full disks as are
-// needed to reach the wanted number of replicas.
+// withoutSurplus returns the replica hosts that a shard keeps: the hosts that Place has chosen again (placed), and as many hosts with full
+// disks as are needed to reach the wanted number of replicas.
 func (c Config) withoutSurplus(s Site, hosts, placed []Peer) []Peer {
 	missing := s.Copies - len(placed)
 	var kept []Peer
@@ -106,9 +108,9 @@ func (c Config) withoutReplaced(s Site, hosts []Peer) []Peer {
 // countExcept counts the hosts other than primary, because a replica on the primary's own machine adds no safety.
 func countExcept(primary Peer, hosts []Peer) int { return len(without(slices.Clone(hosts), primary)) }
 
-// withExtraSuccessors adds further hosts to placed for the shards that have a full host, so that the full host can leave during a move of
-// the primary or a change of the erasure code. Both wait for the full host. Until they end, a replica on the primary's own machine adds no
-// safety, and a recovery needs as many replicas as the old code requires.
+// withExtraSuccessors adds hosts to the result of Place (placed) for each shard that has a host with a full disk, so that the full host can
+// leave during a move of the primary or a change of the erasure code, which it would block. More hosts are needed at those times, because a
+// replica on the old or new primary does not count, and a recovery needs as many replicas as the old code requires.
 func (c Config) withExtraSuccessors(s Site, placed, kept [][]Peer) [][]Peer {
 	if len(c.fullHosts(s)) == 0 {
 		return placed

@@ -21,9 +21,10 @@ func (o *Primary) awaitsSuccessor(shard int) bool {
 	return o.blocked(shard) && slices.ContainsFunc(o.shards[shard].members, func(m *member) bool { return m.learner })
 }
 
-// unblock runs at the beginning of an epoch, and does nothing unless a replica host is full. If the shard has a full host, its members that
-// wait for a round get a full snapshot instead. Commits stop waiting for any learner, since the learner may need a snapshot that a stalled
-// change delays. That is safe, because Nimbus ignores the reports of earlier epochs.
+// unblock keeps a host with a full disk from blocking its own replacement. It runs at the beginning of an epoch, and does nothing unless a
+// replica host is full. If the shard has a full host, the replicas that wait for a round of erasure coding get a full snapshot instead.
+// Commits stop waiting for any learner, since the learner may need a snapshot that a stalled change delays. That is safe, because Nimbus
+// ignores the reports of earlier epochs.
 func (o *Primary) unblock(shard int) {
 	if len(o.full) == 0 {
 		return
@@ -36,8 +37,9 @@ func (o *Primary) unblock(shard int) {
 	}
 }
 
-// Verdict returns the verdict that the primary acts on when a replica has answered a Sync with v and is anchored in the given stripe. Taken
-// becomes Gap for a learner whose piece is unusable while a full host prevents rounds, so that the learner gets a full snapshot.
+// Verdict returns the verdict that the primary acts on when a replica with a snapshot from the given stripe has answered a Sync with v.
+// That is v, except for a learner whose piece is unusable while a full host prevents new stripes: its Taken becomes Gap, so that it gets a
+// full snapshot.
 func (o *Primary) Verdict(from Peer, shard int, v Verdict, stripe Stripe) Verdict {
 	s := &o.shards[shard]
 	m := s.member(from)
@@ -60,7 +62,8 @@ func (c Config) fullHosts(s Site) []Peer {
 	return full
 }
 
-// fewestFull returns the lowest number of replica hosts with full disks that any shard has. It does not count excludedHost.
+// fewestFull returns the lowest number of replica hosts with full disks that any shard has, not counting the present or coming primary.
+// These hosts still hold pieces, so they count when the erasure code is chosen.
 func (c Config) fewestFull(s Site) int {
 	fewest := s.Copies
 	for _, hosts := range c.Copies {

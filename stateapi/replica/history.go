@@ -31,17 +31,18 @@ const (
 // History identifies the sequence of changes that made a state. Records written by a release without history IDs have the zero value.
 type History struct {
 	ID uint64 `json:"id,omitempty"`
-	// Terms lists the terms of Nimbus in which the record changed, oldest first.
+	// Terms lists the terms of Nimbus in which the record changed, oldest first. They tell the record's ancestors from records with the
+	// same epochs that were lost when the cluster state was restored from a backup.
 	Terms []Term `json:"terms,omitempty"`
-	// Unlabelled is the highest Stamp.Step at which data without a history ID belongs to this history. It is 0 if no data without an ID
-	// does.
+	// Unlabelled says which data of older releases, which has no history ID, belongs to this history: the data whose Stamp.Step is at most
+	// this value. It is 0 if no data without an ID does.
 	Unlabelled uint64 `json:"unlabelled,omitempty"`
 }
 
 // Term is a period in which one Nimbus led on one cluster state. Its ID is the time at which it began.
 type Term struct {
 	ID uint64 `json:"id"`
-	// Last is the Stamp.Step of the last record written in the term.
+	// Last is the Stamp.Step of the last record written in the term. Data with a higher step from this term is not of this history.
 	Last uint64 `json:"last"`
 }
 
@@ -102,7 +103,8 @@ func upTo(s Stamp) History {
 	return History{ID: s.History, Terms: []Term{{s.Term, s.Step}}}
 }
 
-// fullHistory returns the history that ends with this record.
+// fullHistory returns the history that ends with this record, in the form in which it can be listed as discarded. For a record without a
+// history ID, it derives the history from the record's stamp.
 func (c Config) fullHistory() History {
 	if c.History.ID == 0 {
 		return upTo(c.Stamp())
@@ -113,7 +115,7 @@ func (c Config) fullHistory() History {
 // Standing says whether a replica-set record covers some data, has discarded it, or does not account for it.
 type Standing uint8
 
-// The standings.
+// These are the ways in which a record can relate to data on a disk.
 const (
 	// Unaccounted data is newer than the record or unrelated to it. It must be neither deleted nor used.
 	Unaccounted Standing = iota
@@ -131,7 +133,8 @@ func (w SetRecord) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner 
 func (w SetRecord) Classify(s Stamp) Standing {
 	c := w.Config
 	switch {
-	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step: // a Nimbus without history IDs knows only epochs
+	// A Nimbus of a release without history IDs knows only epochs, so its record covers any data that is not newer.
+	case w.Exists() && c.History.ID == 0 && s.Step <= c.Stamp().Step:
 		return Covered
 	case w.Exists() && c.History.covers(s):
 		return Covered
@@ -166,15 +169,15 @@ func (h History) equal(o History) bool {
 	return h.ID == o.ID && h.Unlabelled == o.Unlabelled && slices.Equal(h.Terms, o.Terms)
 }
 
-// labelled returns a changed record with its History brought up to date: it notes the record's step under Nimbus's current term, and gives
-// the history an ID if it has none. old is the record from which w was made.
+// labelled enters a changed record w into its History, so that supervisors can tell that w descends from old. It notes w's version under
+// Nimbus's current term, and gives the history an ID if it has none. It does nothing if w describes no state, or the view has no term.
 func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
 	c := &w.Config
 	if v.Term == 0 || !w.Exists() {
 		return w
 	}
 	if c.History.ID == 0 && c.Opened && c.Epoch == old.Config.Epoch {
-		c.Epoch++ // supervisors act on a record only when its step is new
+		c.Epoch++ // supervisors notice the new history ID only in a new version of the record
 	}
 	step := c.Stamp().Step
 	if step == old.Config.Stamp().Step {

@@ -16,7 +16,8 @@ func (w SetRecord) Loaded(v View, load string, def stateapi.Definition, primary 
 	next := SetRecord{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Regional: w.Regional}
 	next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), primary)
 	next.Config.Load = load
-	next.Config.Epoch++ // Above Begun, a primary that lacks the state reports its loss instead of beginning empty.
+	// The first epoch is skipped, because in it a primary that lacks the state would begin empty instead of reporting a loss.
+	next.Config.Epoch++
 	next = next.labelled(SetRecord{}, v)
 	if !discard {
 		return next
@@ -39,7 +40,8 @@ func (w SetRecord) WithStagedReplicas(hosts [][]Peer) SetRecord {
 	return w
 }
 
-// NeedsStaged reports whether a supervisor must keep what a load has staged on it for this state.
+// NeedsStaged reports whether a supervisor must keep what an import (load) has staged on it for this state: the state began with that
+// import, and the record still names the supervisor.
 func (c Config) NeedsStaged(load string, p Peer) bool {
 	return c.Load == load && (c.Former == p || slices.Contains(c.Peers(), p))
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// afterLoss applies the primary's report that its disk lacks the state.
+// afterLoss applies the primary's report that its disk lacks the state. A recovery begins if the replicas suffice. Otherwise the state is
+// marked Lost if other data exists or a dataflow depends on it, and else begins empty unless a conflicting claim is open.
 func (w SetRecord) afterLoss(v View) SetRecord {
 	c := w.Config
 	s := w.site(v)
-	// A job would take the loss of all its states for a first start, and repeat its output.
+	// A dataflow's state that has had data must not begin empty: the job would take that for a first start, and repeat its output.
 	haltsDataflow := w.Def.Encoder == stateapi.DataflowEncoder && !c.Unwritten && v.Fetch == ""
 	next, recovers := c.Succeed(s, c.Owner)
 	switch {
@@ -29,7 +30,8 @@ func (w SetRecord) afterLoss(v View) SetRecord {
 		w.Config = c.withLoss()
 	case !v.disputed: // No supervisor of this site has the state, or ever will.
 		w = w.withNewHistory(s, v, c.Owner)
-		// Another attempt at the migration would end the first epoch before the primary has opened the state.
+		// A migration stays failed, because another attempt would raise the epoch before the primary has opened the new state, which the
+		// primary would then report as lost again.
 		w.Config.Heir = c.Heir.failed("the source has lost the state")
 	}
 	return w
@@ -48,7 +50,8 @@ func (c Config) withLoss() Config {
 }
 
 // withUnsound notes the sources in which a recovery has found no usable replica, so that the record says what the task waits for. They
-// remain sources, because their data may only be out of reach, as on a volume that is not mounted.
+// remain sources, because their data may only be out of reach, as on a volume that is not mounted. It returns false if no source is newly
+// noted, or if the primary already accepts changes.
 func (c Config) withUnsound(unsound map[int][]Peer) (Config, bool) {
 	if c.Opened || c.Serves() {
 		return c, false
@@ -69,8 +72,8 @@ func (c Config) soundOf(shard int, hosts []Peer) []Peer {
 	return sound
 }
 
-// written clears Unwritten, so that a later loss of the state counts as a loss of data. The epoch rises, so that the record is stored and
-// reaches the primary.
+// written notes that the state has had data, by clearing Unwritten in a new epoch. A dataflow's state then no longer begins empty after a
+// loss. It does nothing if Unwritten is not set.
 func (c Config) written() Config {
 	if c.Unwritten {
 		c.Unwritten = false
@@ -79,8 +82,8 @@ func (c Config) written() Config {
 	return c
 }
 
-// showsData reports whether a report shows that the state has been on its primary's disk. A report from an earlier epoch of the state
-// counts too.
+// showsData reports whether a report shows that the state has been on its primary's disk, so that Config.Unwritten must be cleared. A
+// report from an earlier epoch of the state counts too.
 func (c Config) showsData(r Report) bool {
 	return r.From == c.Owner && r.Epoch >= c.Begun && (r.HasState || len(r.Ready) > 0 || r.bringsKeys())
 }

@@ -30,7 +30,7 @@ type MigrationTarget struct {
 // Stage is the progress of a migration. Within one attempt it only rises.
 type Stage uint8
 
-// The stages.
+// These are the stages of a migration, in their order. The source is the primary from which the state moves.
 const (
 	Copying   Stage = iota + 1 // the target is receiving the snapshot
 	Following                  // the target has the snapshot on disk, and is a few changes behind
@@ -45,7 +45,7 @@ func (h MigrationTarget) Active() bool { return h.Peer != "" && h.Stage != Faile
 // Is reports whether p is the target of an active migration.
 func (h MigrationTarget) Is(p Peer) bool { return h.Active() && h.Peer == p }
 
-// failed ends an active attempt with a reason.
+// failed ends an active migration with a reason. It leaves any other value unchanged.
 func (h MigrationTarget) failed(why string) MigrationTarget {
 	if h.Active() {
 		h.Stage, h.Why = Failed, why
@@ -53,7 +53,8 @@ func (h MigrationTarget) failed(why string) MigrationTarget {
 	return h
 }
 
-// ReadyFor reports whether the task can move to p now: only the last changes remain to be sent, and all replicas are in place.
+// ReadyFor reports whether the task can move to p now: p is the primary already, or is a migration target that lacks only the last changes
+// while no replica is being built.
 func (c Config) ReadyFor(p Peer) bool {
 	if c.Owner == p {
 		return true
@@ -80,8 +81,9 @@ func (c Config) excludedHost() Peer {
 	return c.Owner
 }
 
-// applyMigrationReport applies a report of the migration target. Unlike other reports it remains valid in later epochs, because a source
-// that yields accepts no changes for as long as the attempt lasts. It returns false if nothing changes.
+// applyMigrationReport applies a migration target's report that it has caught up, is complete or has failed. A complete target becomes the
+// primary. The report is tied to the attempt and not to an epoch, because a primary that has stopped for the switch accepts no changes for
+// as long as the attempt lasts. It returns false if nothing changes.
 func (c Config) applyMigrationReport(from Peer, reported MigrationTarget) (Config, bool) {
 	switch {
 	case !c.Heir.Is(from) || reported.Since != c.Heir.Since:
@@ -118,7 +120,7 @@ func (c Config) promoteTarget() Config {
 // advanceMigration starts, advances or ends the migration according to Nimbus's view. A failed attempt stays in the record for as long as
 // its move is announced, so that it is not started again.
 func (c Config) advanceMigration(v View) Config {
-	if !c.Opened { // no migration is active, and a new epoch would restart the recovery
+	if !c.Opened { // a recovery is in progress, which the new epoch of a migration would restart
 		return c
 	}
 	h, s := c.Heir, Site{Live: v.Live}

@@ -27,8 +27,8 @@ func (c Config) withNext(s Site, home Peer, wanted int) Config {
 	return c
 }
 
-// preparesMove reports whether Next must wait before it becomes the primary. It waits while the current primary works and one of these
-// holds:
+// preparesMove reports whether Next, the supervisor to which the task has moved, must wait before it becomes the primary. It waits while
+// the current primary works and one of these holds:
 //
 //   - The primary has yet to confirm its data (Doubted), and so builds no replicas yet.
 //   - A replica on Next is being rebuilt elsewhere.
@@ -53,6 +53,7 @@ func (w SetRecord) AwaitsRoom(live []Candidate) bool {
 }
 
 // movedOnToSource reports whether the task is now assigned to one of the recovery's sources (home), instead of to the recovering primary.
+// Nimbus then gives the state back to a working former primary, so that the source's replicas can first be rebuilt elsewhere.
 func (c Config) movedOnToSource(home Peer) bool {
 	return home != c.Owner && slices.Contains(slices.Concat(c.Sources...), home)
 }
@@ -68,8 +69,9 @@ func (c Config) replacing(p Peer) bool {
 	return false
 }
 
-// wouldReplace reports whether one of a host's replicas would be under reconstruction elsewhere after the next Repair. It assumes that a
-// Doubted primary confirms its data. It is false if the primary is dead or suspect, and so can build no replicas.
+// wouldReplace reports whether one of a host's replicas would be under reconstruction elsewhere after the next Repair, in which case the
+// host must not become the primary yet. It assumes that a Doubted primary confirms its data. It is false if the primary is dead or suspect,
+// and so can build no replicas.
 func (c Config) wouldReplace(s Site, p Peer) bool {
 	c.Doubted = c.Lost
 	repaired, _ := c.Repair(s)

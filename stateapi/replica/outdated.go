@@ -32,14 +32,16 @@ import (
 // Knowledge tells a replica which changes its primary has, so that the replica can detect an outdated primary. The zero value disables that
 // check.
 type Knowledge struct {
-	// Below is higher than the number of every change that the primary has.
+	// Below is higher than the number of every change that the primary has. A replica that has reached it shows that the primary is
+	// outdated.
 	Below uint64 `json:"below"`
-	// Restarted is set until the primary begins a change. An earlier process may have sent a Write with the number Below.
+	// Restarted is set until the primary begins a change. A replica with an undecided Write numbered Below then does not count as ahead,
+	// because an earlier process of the primary may have sent that Write before it was on the primary's disk.
 	Restarted bool `json:"restarted,omitempty"`
 }
 
 // IsAheadOf reports whether the replica has a change that may have been acknowledged, and that the primary of an epoch lacks according to
-// k.
+// k. That primary's data is then outdated. It is false for a zero k, an incomplete replica, and an epoch that the replica refuses anyway.
 func (c *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
 	if k.Below == 0 || epoch < c.Epoch || !c.Complete {
 		return false
@@ -57,7 +59,8 @@ func (o *Primary) Doubt(newest uint64) {
 	o.knows = Knowledge{Below: newest + 1, Restarted: true}
 }
 
-// Compared records that a replica has answered a Sync with Taken or Gap, and so is not ahead.
+// Compared records that a replica has answered a Sync with Taken or Gap, and so has no change that the primary lacks. Doubting waits for
+// these answers.
 func (o *Primary) Compared(from Peer, shard int) {
 	if m := o.shards[shard].member(from); m != nil {
 		m.compared = true
@@ -113,8 +116,8 @@ func (c Config) withOutdated(s Site, p Peer) (Config, bool) {
 	return next, true
 }
 
-// HasLeftOut reports whether a supervisor had current data under an earlier record, and is no longer the primary, or no longer has current
-// data, under this record.
+// HasLeftOut reports whether this record has gone on without a supervisor: it was the primary under an earlier record and no longer is, or
+// the earlier record relied on its data and this record does not. After a restore of the cluster state, that data may be the newer data.
 func (w SetRecord) HasLeftOut(p Peer, earlier SetRecord) bool {
 	if earlier.Config.Opened && earlier.Config.Owner == p {
 		return w.Config.Owner != p

@@ -59,9 +59,9 @@ func Place(task string, shards, replicas int, primary Peer, live []Candidate, ke
 	mean := shards * replicas / len(peers)
 	for i := range min(len(kept), shards) {
 		for _, p := range kept[i] {
-			// A host with too many replicas gives some up to hosts that joined later, which would otherwise not help in a recovery. With
-			// several replicas of a shard this might never converge, because a shard cannot move to a host that already has it. level
-			// handles that case.
+			// With one replica for each shard, a host with too many replicas gives some up here to hosts that joined later, which would
+			// otherwise not help in a recovery. With several replicas this might never converge, because a shard cannot move to a host that
+			// already has it, so leveling.level balances the hosts afterwards instead.
 			if slices.Contains(peers, p) && len(placed[i]) < replicas && (replicas > 1 || held[p] <= mean) {
 				placed[i] = append(placed[i], p)
 				held[p]++
@@ -70,8 +70,8 @@ func Place(task string, shards, replicas int, primary Peer, live []Candidate, ke
 	}
 	for i := range placed {
 		ranked := rank(task, i, peers)
-		// The limit on a host's replicas grows with the shard's index. Otherwise a host that rarely ranks first would leave too little
-		// choice for the last shards.
+		// limit is how many replicas a host may have before other hosts are preferred. It grows with the shard's index, because otherwise a
+		// host that rarely ranks first would leave too little choice for the last shards.
 		limit := (i+1)*replicas/len(peers) + 1
 		for len(placed[i]) < replicas {
 			p := bestHost(ranked, placed[i], domains, held, limit)
@@ -94,9 +94,9 @@ type leveling struct {
 	mean    int // the mean number of replicas on a host, rounded down
 }
 
-// level balances the replicas among the hosts. It first repeats the moves to hosts in kept, which are already in progress, and then looks
-// for further moves. Each move goes from a host above the mean to a host at or below the mean, so the process ends in whatever order the
-// moves complete.
+// level balances the replicas among the hosts. kept lists each shard's present hosts and learners. level first repeats the moves to these
+// hosts, which are already in progress, and then looks for further moves. Each move goes from a host above the mean to a host at or below
+// the mean, so the process ends in whatever order the moves complete.
 func (l leveling) level(task string, peers []Peer, kept [][]Peer) {
 	for i := range min(len(kept), len(l.placed)) {
 		for _, p := range kept[i] {
@@ -140,7 +140,7 @@ func (l leveling) reassign(shard int, to Peer) {
 	}
 }
 
-// rank orders the peers by their rendezvous hash for a shard.
+// rank orders the peers by their rendezvous hash for a shard, which is the shard's stable order of preference for replica hosts.
 func rank(task string, shard int, peers []Peer) []Peer {
 	prefix := task + "/" + strconv.Itoa(shard) + "/"
 	ranked := slices.Clone(peers)
@@ -151,8 +151,8 @@ func rank(task string, shard int, peers []Peer) []Peer {
 	return ranked
 }
 
-// allowedHosts returns the sorted hosts outside the primary's failure domain if there are enough of them, and otherwise all hosts but the
-// primary.
+// allowedHosts returns the sorted hosts on which replicas may be placed: the hosts outside the primary's failure domain if there are enough
+// of them, and otherwise all hosts but the primary.
 func allowedHosts(domains map[Peer]string, primary Peer, replicas int) []Peer {
 	var all, outside []Peer
 	for _, p := range slices.Sorted(maps.Keys(domains)) {

@@ -37,10 +37,11 @@ type Send struct {
 	Shard    int
 	Epoch    uint64
 	Record   Change // the change itself
-	Previous uint64 // the number of the shard's preceding change
+	Previous uint64 // the number of the shard's preceding change, by which the replica detects a gap
 }
 
-// Sync is a request to bring one replica in sync: first with Replica.Sync, and with a snapshot if that answers Gap.
+// Sync is a request that compares one replica with the primary's position, so that the replica can receive changes again. If the replica
+// answers Gap, it needs a snapshot first.
 type Sync struct {
 	To       Peer
 	Shard    int
@@ -57,20 +58,20 @@ type Primary struct {
 	shards     []primaryShard
 	number     uint64 // the number of the newest change
 	current    Change // the change in progress; its Number is 0 if there is none
-	lastDone   Change // the change that Done has ended last
-	resent     uint64 // the number of the change that an earlier primary or process left in progress; see Ready
-	syncedOnce bool   // every awaited replica has been in sync once; see Idle
+	lastDone   Change // the last change that reached all replicas; MaySendEarly depends on its kind
+	resent     uint64 // the number of the change that an earlier primary or process left unfinished
+	syncedOnce bool   // every awaited replica has been in sync once; no change may begin before that
 	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
 	data       int    // the k of the erasure code (Config.Data)
 	full       []Peer // the replica hosts whose disks are full (Config.Full)
 
 	knows      Knowledge
-	unverified bool // the data may be outdated; see Doubting
+	unverified bool // the data may be older than the replicas, which have yet to be asked
 }
 
 type primaryShard struct {
 	epoch   uint64
-	at      Position // the position before the change in progress
+	at      Position // the shard's position before the change in progress
 	members []*member
 	coding
 }
@@ -81,18 +82,20 @@ type member struct {
 	learner bool   // the record lists it in Learners
 	awaited bool   // commits wait for it; false only for a learner that was never in sync
 	synced  bool   // it is in sync in this epoch and on this connection, so it is sent changes
-	lacks   bool   // it has answered Gap, and no snapshot has been released for it since
+	lacks   bool   // it needs a snapshot, and none has been approved for it yet (Release)
 	failed  bool   // a request to it has failed since it was last in sync
 	taken   uint64 // the number of the newest change that it has confirmed
-	due     uint64 // the number of the change that was in progress when it came in sync
+	// due is the number of the change that was in progress when the member came in sync. A learner is not reported to Nimbus until it has
+	// that change.
+	due uint64
 	memberSnapshot
 
 	compared bool // it has answered a Sync, and so is not ahead of the primary
 }
 
 // NewPrimary returns the primary of a task whose shards are at the given positions. current is a change that may not be on all replicas
-// yet: the last change that an earlier process of this primary wrote to its disk, or Decision.Current. The primary skips one number after
-// the newest known change, because the earlier process may have sent a change with that number early, and then lost it.
+// yet, and is sent again: the last change on this primary's disk, or the Write that a recovery has kept. The primary skips one number after
+// the newest known change, because an earlier process may have sent a change with that number before writing it, and then lost it.
 func NewPrimary(at []Position, number uint64, current Change) *Primary {
 	o := &Primary{shards: make([]primaryShard, len(at)), number: max(number, current.Number) + 1, current: current, resent: current.Number}
 	o.knows = Knowledge{Below: o.number, Restarted: true}
@@ -118,7 +121,7 @@ func (o *Primary) Configure(shard int, epoch uint64, replicas, joining, learners
 			if i := slices.IndexFunc(old, func(m *member) bool { return m.peer == name }); i >= 0 {
 				m = old[i]
 			}
-			// A learner that is awaited stays awaited, because it may have been reported to Nimbus a moment ago.
+			// Commits keep waiting for a learner for which they already wait, because it may have been reported to Nimbus a moment ago.
 			m.learner, m.awaited = learner, m.awaited || !learner
 			// The next Sync carries the new record, which a replica host must have before any change made under it. It also detects a
 			// learner that has deleted its replica under a record in between.
@@ -132,7 +135,8 @@ func (o *Primary) Configure(shard int, epoch uint64, replicas, joining, learners
 	o.unblock(shard)
 }
 
-// Syncs lists the replicas on a host that must be brought in sync. An empty name stands for all hosts.
+// Syncs lists the Sync requests that are due for the replicas on a host, or on all hosts if the name is empty. It leaves out the replicas
+// that wait for a round of erasure coding. While the primary's data may be outdated, it lists only the replicas of shard 0.
 func (o *Primary) Syncs(to Peer) []Sync {
 	var out []Sync
 	unverified := o.Doubting()
@@ -155,7 +159,8 @@ func (o *Primary) Syncs(to Peer) []Sync {
 	return out
 }
 
-// Synced records that a replica has reached position at through a Sync or a snapshot. From now on, commits wait for it.
+// Synced records that a replica has reached position at through a Sync or a snapshot, so that it is sent changes and commits wait for it.
+// It does nothing if the shard's epoch or last change differs by now, in which case the replica needs another Sync.
 func (o *Primary) Synced(from Peer, shard int, epoch uint64, at Position) {
 	s := &o.shards[shard]
 	if epoch != s.epoch || at.Last != s.at.Last {
@@ -189,8 +194,9 @@ func (o *Primary) Idle() bool {
 	return o.syncedOnce
 }
 
-// Propose numbers a new change for the shards that its keys touch, and for shard 0. The primary must be Idle. The caller writes the change
-// to its own disk before it sends what Sends lists.
+// Propose numbers a new change and makes it the change in progress. It goes to the shards that its keys touch, and always to shard 0, so
+// that a change without keys is replicated too. The primary must be Idle. The caller writes the change to its own disk before it sends what
+// Sends lists.
 func (o *Primary) Propose(kind Kind, txid int64, shards, prepares uint64) Change {
 	o.number++
 	o.knows = Knowledge{Below: o.number + 1}
@@ -225,8 +231,9 @@ func (o *Primary) Sends(to Peer) []Send {
 	return out
 }
 
-// Answered records a replica's verdict on a change. A refusal in the current epoch fences this Primary permanently, because a newer epoch has
-// begun.
+// Answered records a replica's verdict on a change. Taken confirms the change, and Gap makes the replica need a Sync. Refused fences this
+// Primary permanently, because a newer epoch has begun. A verdict on a request from another epoch than the shard's current epoch is
+// ignored.
 func (o *Primary) Answered(from Peer, shard int, epoch, number uint64, v Verdict) {
 	if v == Refused {
 		o.fenced = o.fenced || epoch == o.shards[shard].epoch
@@ -274,7 +281,8 @@ func (o *Primary) Waiting() []Peer {
 }
 
 // Ready lists, by shard, the learners that have everything that a recovery needs. The caller reports them to Nimbus under the newest epoch.
-// No learner is ready while a resent change is not Certain, because the learner may have taken that change as final too soon.
+// No learner is ready while a change that an earlier primary or process left unfinished is missing on some replica, because the learner may
+// have taken that change as final too soon.
 func (o *Primary) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
 	o.each("", func(shard int, s *primaryShard, m *member) {
@@ -287,7 +295,7 @@ func (o *Primary) Ready() map[int][]Peer {
 	return ready
 }
 
-// Fenced reports whether a replica has refused this primary.
+// Fenced reports whether a replica has refused this primary because it has seen a newer epoch. The primary then acknowledges nothing more.
 func (o *Primary) Fenced() bool { return o.fenced }
 
 // Current returns the change in progress. Its Number is 0 if there is none.

@@ -19,15 +19,18 @@ type SetRecord struct {
 	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Owner is empty if the state was removed
 	// Missing lists the unreachable supervisors for which the task is waiting, because some shard cannot be recovered without them.
 	Missing []Peer `json:"missing,omitempty"`
-	// Bolt is the component to which the state belongs. It is set only if the state's name has a slash, once its topology has run.
+	// Bolt is the component to which the state belongs, for a state whose name has a slash and so does not identify the component by
+	// itself. It is empty for other states, and until the topology has run.
 	Bolt string `json:"bolt,omitempty"`
-	// Routing describes how the bolt's input was grouped when the state was last used. Only Nimbus reads it, with package routing.
+	// Routing describes how the bolt's input was grouped when the state was last used, so that Nimbus can notice that a new grouping would
+	// send keys to other tasks. Only Nimbus reads it.
 	Routing string `json:"routing,omitempty"`
 	// Regional is set if the state was last used by a regional component, and so has only the tuples of this site.
 	Regional bool `json:"regional,omitempty"`
 	// Orphaned is set from the rebuilding of a lost record until a topology of that name runs again. The state does not expire meanwhile.
 	Orphaned bool `json:"orphaned,omitempty"`
-	// Came identifies the task's last arrival from another site whose keys have all been imported into the state.
+	// Came identifies the task's last arrival from another site whose keys have all been imported into the state. Once it is recorded, the
+	// other site may give up its copies.
 	Came string `json:"came,omitempty"`
 	// Left names the site to which the task has gone with its state. The data in this site is then out of date.
 	Left string `json:"left,omitempty"`
@@ -39,12 +42,13 @@ type SetRecord struct {
 	// Fetched is the stamp of the remote replica from which the state was filled, and which the state may therefore overwrite. While Fetch
 	// is set, Fetched is the stamp of the remote replica that an operator has chosen, if any.
 	Fetched Stamp `json:"fetched,omitzero"`
-	// Starts lists the latest openings of the state by primaries that replicate it to another site, oldest first; see start.go.
+	// Starts lists the latest openings of the state by primaries that replicate it to another site, oldest first. They show whether the
+	// state has lost changes that the other site's replica still has; see start.go.
 	Starts []Start `json:"starts,omitempty"`
 }
 
-// Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
-// from what HasState changes.
+// Same reports whether two records of one task are equivalent, so that a decision has changed nothing. It need not compare the lists of
+// hosts, because a change of hosts raises the epoch or sets Opened.
 func (w SetRecord) Same(o SetRecord) bool {
 	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned && w.Regional == o.Regional &&
@@ -64,17 +68,17 @@ type Report struct {
 	Loading  bool                `json:"loading,omitempty"`  // with InMemory: the keys are still arriving
 	Ready    map[int][]Peer      `json:"ready,omitempty"`    // the learners that are in sync, by shard
 	Unsound  map[int][]Peer      `json:"unsound,omitempty"`  // the sources in which a recovery found damage, by shard
-	Recoded  bool                `json:"recoded,omitempty"`  // all replicas use this epoch's code
-	Newer    uint64              `json:"newer,omitempty"`    // a replica has seen this epoch, which is above the record's
+	Recoded  bool                `json:"recoded,omitempty"`  // all replicas use this epoch's erasure code
+	Newer    uint64              `json:"newer,omitempty"`    // asks for an epoch above this one, which a replica has seen
 	Lost     bool                `json:"lost,omitempty"`     // the primary's disk has lost the state
 	Outdated bool                `json:"outdated,omitempty"` // the sender's data is known to be older than what it has confirmed
 	Without  []Peer              `json:"without,omitempty"`  // the primary asks to commit without these replica hosts
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be removed from all supervisors
-	Expired  bool                `json:"expired,omitempty"`  // with Gone: only because it is unused, which Nimbus checks
+	Expired  bool                `json:"expired,omitempty"`  // with Gone: only if Nimbus agrees that it is unused
 	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
 	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in SetRecord.Fetch, and imported this replica
 	Keep     Peer                `json:"keep,omitempty"`     // an operator's choice of data: a claim's sender, KeepCurrent, KeepNone or KeepStale
-	Start    Start               `json:"start,omitzero"`     // the primary replicates the state to another site
+	Start    Start               `json:"start,omitzero"`     // an opening of the state, to be added to SetRecord.Starts
 	Seen     Stamp               `json:"seen,omitzero"`      // with Keep: the stamp of the record that the operator looked at
 
 	Heir MigrationTarget `json:"heir,omitzero"` // the sender's progress as a migration target
@@ -82,7 +86,8 @@ type Report struct {
 	Succession *Succession `json:"succession,omitempty"` // what a primary of gust 0.4.0 or 0.5.0 sends instead of Without
 }
 
-// Succession lists, by shard, the replica hosts that refuse the change in progress, and the learners that have it.
+// Succession is how a primary of gust 0.4.0 or 0.5.0 asks to commit without full hosts. It lists, by shard, the replica hosts that refuse
+// the change in progress, and the learners that have the change.
 type Succession struct {
 	Behind     map[int][]Peer `json:"behind"`
 	Successors map[int][]Peer `json:"successors"`
@@ -102,13 +107,13 @@ type View struct {
 	Home   Peer        // the supervisor to which the task is assigned, or ""
 	Copies int         // the wanted number of replicas of each shard
 	Data   int         // the wanted k of the erasure code; 0 means full replicas
-	After  uint64      // the newest epoch that a removed state has had
+	After  uint64      // the newest epoch of any removed state; a new state begins above it
 	Heir   Peer        // the target of the task's announced migration, or ""
 
 	Term   uint64  // Nimbus's current term; with 0, records get no history ID
 	Mixed  bool    // a live peer runs a release that writes data without a history ID
 	Claims []Claim // the claims on this task
-	Fetch  string  // the SetRecord.Fetch of a state that begins now
+	Fetch  string  // the site from whose remote replica a state that begins now is filled, or ""
 
 	// StandIn is set if no task uses the state, and Home is instead a supervisor that Nimbus has chosen. The state then never begins empty.
 	StandIn bool

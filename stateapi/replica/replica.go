@@ -17,13 +17,13 @@ type Peer string
 // Kind is the kind of a change.
 type Kind uint8
 
-// The kinds of changes.
+// These are the kinds of changes. A batch is the puts and deletes of one transaction or write.
 const (
 	Prepare  Kind = iota + 1 // stores a batch without applying it
 	Commit                   // applies the prepared batch
 	Rollback                 // drops the prepared batch
 	Write                    // applies a batch once all its shards have it, and leaves a prepared batch alone
-	Clear                    // is a Write that removes all keys and the prepared batch
+	Clear                    // is like a Write, but removes all keys and the prepared batch
 )
 
 // Change describes one change of a task's state, without its batch. Comments call it a change, because "record" means the replica-set
@@ -60,7 +60,7 @@ type Replica struct {
 // Verdict is a replica's answer to a request.
 type Verdict uint8
 
-// The verdicts.
+// These are the answers that a replica can give.
 const (
 	Taken   Verdict = iota + 1 // the change is on disk, or already was
 	Refused                    // the replica has seen a newer epoch
@@ -80,15 +80,15 @@ type Effect struct {
 // Step is what happens to an undecided part, which is a shard's part of a Prepare or of a Write that is not final.
 type Step uint8
 
-// The steps.
+// These are the possible fates of an undecided part: it is left alone, applied to the shard's keys, or forgotten.
 const (
 	Leave Step = iota // there is no undecided part, or it stays undecided
 	Apply
 	Forget
 )
 
-// Append applies a change from the primary of an epoch, if the replica can accept it. previous is the number of the shard's preceding
-// change, by which a gap is detected. A duplicate is answered with Taken and has no effect.
+// Append applies a change from the primary of an epoch. It answers Refused if the replica has seen a newer epoch, and Gap if the replica is
+// incomplete or lacks previous, the shard's preceding change. A duplicate is answered with Taken and has no effect.
 func (c *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effect) {
 	if epoch < c.Epoch {
 		return Refused, Effect{}
@@ -103,7 +103,7 @@ func (c *Replica) Append(epoch uint64, r Change, previous uint64) (Verdict, Effe
 	return Taken, c.Advance(r)
 }
 
-// Advance moves a position past a change. Both replicas and primaries use it.
+// Advance moves a position past a change, and returns what must happen to the shard's stored batches. Both replicas and primaries use it.
 func (p *Position) Advance(r Change) Effect {
 	// A primary begins a change only after the previous one is on all replicas, so any new change makes the last Write final.
 	e := Effect{Writing: p.Settle()}
@@ -159,8 +159,9 @@ func (c *Replica) Seal(epoch uint64) bool {
 	return true
 }
 
-// Sync brings a replica in sync with its primary, if that is possible without sending it keys. p is the primary's position before the
-// change in progress, and current is that change's number, or 0. The verdict Gap asks for a snapshot.
+// Sync brings a replica in sync with its primary by applying or dropping its undecided parts, without any keys being sent. p is the
+// primary's position before the change in progress, and current is that change's number, or 0. Sync answers Gap if the replica needs a
+// snapshot instead, and Refused if it has seen a newer epoch.
 func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) {
 	if epoch < c.Epoch {
 		return Refused, Effect{}
@@ -183,8 +184,8 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 	return Taken, e
 }
 
-// stepsTo returns the steps for p's undecided Write and Prepare after which p has the same keys and undecided parts as the position to. It
-// returns false if no combination of steps achieves that.
+// stepsTo finds out how a replica at p can reach the position to without being sent keys: it returns whether to apply, drop or leave p's
+// undecided Write and Prepare. It returns false if no combination of these steps gives the same keys and undecided parts.
 func (p Position) stepsTo(to Position) (Effect, bool) {
 	for _, writing := range []Step{Leave, Apply, Forget} {
 		for _, pending := range []Step{Leave, Apply, Forget} {

@@ -8,12 +8,12 @@ import "fmt"
 
 // Decision is the outcome of a recovery for the changes that were undecided when the primary was lost.
 type Decision struct {
-	At       []Position // each shard's position after the steps
-	Writing  []Step     // each shard's step for the Write that was not final; it is applied first
-	Pending  []Step     // each shard's step for the pending Prepare
+	At       []Position // each shard's position once Writing and Pending are carried out
+	Writing  []Step     // by shard, whether the undecided Write is applied or dropped; it comes before Pending
+	Pending  []Step     // by shard, whether the pending Prepare is committed, dropped or left
 	Prepared Change     // the Prepare that the bolt receives when it opens the state; its Number is 0 if there is none
-	// Current is a Write that the steps apply but At does not include. It becomes the new primary's change in progress, and so is sent to
-	// the replicas again. Its Number is 0 if there is none.
+	// Current is an undecided Write that the recovery keeps, but that replicas which were not read may lack. At does not include it: it
+	// becomes the new primary's change in progress, and so is sent to the replicas again. Its Number is 0 if there is none.
 	Current Change
 }
 
@@ -45,7 +45,8 @@ func Resolve(found []Replica) (Decision, error) {
 		case isInAllShards(found, w, func(c Replica) Change { return c.Writing }):
 			d.Writing[i], p.Writing, p.Last = Apply, Change{}, w.Number-1
 			d.Current = w
-		default: // Last goes back here too, because a later primary may send this Write again
+		// The Write is dropped. Last goes back before it, because a later primary may keep this Write and send it again.
+		default:
 			d.Writing[i], p.Writing, p.Last = Forget, Change{}, w.Number-1
 		}
 		switch r := p.Pending; {
@@ -61,7 +62,8 @@ func Resolve(found []Replica) (Decision, error) {
 	return d, nil
 }
 
-// isInAllShards reports whether every shard that the change r touches has r as the undecided change that kept returns.
+// isInAllShards reports whether the undecided change r has reached every shard that it touches, so that a recovery may keep it. kept
+// returns a replica's undecided change of r's kind.
 func isInAllShards(found []Replica, r Change, kept func(Replica) Change) bool {
 	for i, c := range found {
 		if r.Touches(i) && kept(c).Number != r.Number {

@@ -16,15 +16,15 @@ import (
 // coding is the primary's view of a shard's stripes.
 type coding struct {
 	stripe  Stripe // the stripe in which this primary last anchored replicas, as Stripe.Kept returns it
-	series  uint64 // the Piece.Series of the rounds that have begun since that stripe was staged
+	series  uint64 // shared by the rounds since the last fully staged round; see Piece.Series
 	running bool   // a round is in progress
 	renew   bool   // a replica host has asked for a new round
 }
 
 // memberSnapshot is what the primary knows about the snapshot of one replica or learner.
 type memberSnapshot struct {
-	stripeKnown bool // the member has reported its stripe since the connection was last lost
-	gap         bool // the member has no usable data, and waits for a round to get the shard
+	stripeKnown bool // the host has said which stripe it uses since its connection was last lost
+	gap         bool // the replica has no usable data, and gets it from the next round
 	stripe      Stripe
 }
 
@@ -32,17 +32,17 @@ type memberSnapshot struct {
 type Round struct {
 	Shard  int
 	Epoch  uint64 // the epoch in which the round began
-	Stripe Stripe // the caller fills in Bytes
+	Stripe Stripe // the new stripe; the caller fills in Bytes once the snapshot is coded
 	Series uint64
 	At     Position // the snapshot contains at least the changes up to this position
 	Peers  []Peer   // the replica hosts, by the index of their piece
-	Gaps   []Peer   // the hosts whose replica is replaced with a new replica at At; the other hosts keep their later batches
+	Gaps   []Peer   // the hosts without usable data, which get a new replica at At; the others keep their later batches
 }
 
 // Piece returns the piece that goes to Peers[i].
 func (r Round) Piece(i int) Piece { return Piece{Stripe: r.Stripe, Index: i, Series: r.Series} }
 
-// Code sets the k with which snapshots are coded, which is Config.Data.
+// Code sets the k of the erasure code for snapshots (Config.Data). With 0, the replicas that wait for a round get full snapshots instead.
 func (o *Primary) Code(data int) {
 	o.data = data
 	o.each("", func(_ int, _ *primaryShard, m *member) {
@@ -52,7 +52,8 @@ func (o *Primary) Code(data int) {
 	})
 }
 
-// Holds records which stripe a host's replica of a shard uses as its snapshot. The zero Stripe stands for a full snapshot.
+// Holds records which stripe a host's replica of a shard uses as its snapshot, from which the primary decides whether a round is due. The
+// zero Stripe stands for a full snapshot.
 func (o *Primary) Holds(from Peer, shard int, s Stripe) {
 	if m := o.shards[shard].member(from); m != nil {
 		m.memberSnapshot = memberSnapshot{stripeKnown: true, stripe: s}
@@ -70,7 +71,8 @@ func (o *Primary) Lacks(from Peer, shard int) bool {
 	return coded
 }
 
-// Renew asks for a round on behalf of a replica whose piece of a stripe is damaged, or is followed by too many batches.
+// Renew asks for a round of erasure coding on behalf of a replica whose piece of a stripe is damaged, or is followed by too many batches.
+// It does nothing if a round is running, or the replica uses another stripe by now.
 func (o *Primary) Renew(from Peer, shard int, of Stripe) {
 	s := &o.shards[shard]
 	if m := s.member(from); m != nil && m.stripe == of && !s.running {
@@ -93,8 +95,8 @@ func (o *Primary) Coded() bool {
 	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.knowsAllStripes() || !s.hasUniformStripe(o.data) })
 }
 
-// BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id identifies the new stripe, and must be random and
-// not 0. The caller must call EndRound afterwards.
+// BeginRound begins a round of erasure coding for a shard that is Due, with a snapshot that begins at position at. id identifies the new
+// stripe, and must be random and not 0. The caller must call EndRound afterwards.
 func (o *Primary) BeginRound(shard int, id uint64, at Position) Round {
 	s := &o.shards[shard]
 	s.running, s.series = true, cmp.Or(s.series, id)
@@ -109,14 +111,16 @@ func (o *Primary) BeginRound(shard int, id uint64, at Position) Round {
 	return r
 }
 
-// Outdated reports whether Nimbus has changed the code, or added a host that gets no piece, since the round began.
+// Outdated reports whether Nimbus has changed the code, or added a host that gets no piece, since the round began. The round must then be
+// given up.
 func (o *Primary) Outdated(r Round) bool {
 	return r.Stripe.Data != max(o.data, 1) ||
 		slices.ContainsFunc(o.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
 }
 
-// Staged records that all hosts of a round have their pieces on disk, and reports whether the replicas may be anchored in them. The caller
-// has waited for Certain.
+// Staged records that all hosts of a round have their pieces on disk, and reports whether the replicas may be anchored in them. They may
+// not if the code or the hosts have changed, or if Release refuses the snapshot. The caller has waited until any change that the snapshot
+// may contain is on all replicas (Certain).
 func (o *Primary) Staged(r Round) bool {
 	if o.Outdated(r) || !o.Release(r.Shard, r.At, r.Gaps...) {
 		return false
@@ -125,15 +129,18 @@ func (o *Primary) Staged(r Round) bool {
 	return true
 }
 
-// EndRound ends a round, whether or not it succeeded. The caller has called Holds or Lost for each host that it tried to anchor.
+// EndRound ends a round, whether or not it succeeded, so that the next round can begin. For each host that it tried to anchor, the caller
+// has recorded the host's new stripe (Holds) or the failure (Lost).
 func (o *Primary) EndRound(r Round) { o.shards[r.Shard].running = false }
 
-// knowsAllStripes reports whether no round is running, and the primary knows the stripe of each of the shard's replicas and learners.
+// knowsAllStripes reports whether no round is running, and the primary knows the stripe of each of the shard's replicas and learners. Only
+// then can it decide whether the shard needs a round.
 func (s *primaryShard) knowsAllStripes() bool {
 	return !s.running && !slices.ContainsFunc(s.members, func(m *member) bool { return !m.stripeKnown })
 }
 
-// hasUniformStripe reports whether all replicas and learners of the shard are anchored in the same stripe, and that stripe's k is data.
+// hasUniformStripe reports whether all replicas and learners of the shard have a usable snapshot from the same stripe, and that stripe's k
+// is data. If not, the shard needs a round.
 func (s *primaryShard) hasUniformStripe(data int) bool {
 	return !slices.ContainsFunc(s.members, func(m *member) bool {
 		isUnusableLearner := m.learner && !s.hasUsableSnapshot(m, data)

@@ -21,7 +21,8 @@ const SafetyBreach = "a keyed state has lost a complete copy without a failure, 
 // configured number. The decision has made the record next out of w, with v and reports as its inputs.
 func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 	if !w.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
-		return nil // An operator removes the state or chooses its data, or claims contradict the record.
+		// The check does not apply to a new state, to an operator's removal or choice of data, or while supervisors claim other data.
+		return nil
 	}
 	for shard := range int(w.Def.Shards) {
 		had := countWorking(w.Config.completeHosts(shard), shard, v.Live, reports)
@@ -59,7 +60,8 @@ func (c Config) plannedHosts(shard int) []Peer {
 	return slices.Compact(all)
 }
 
-// completeHosts returns the supervisors from plannedHosts that have all of the shard now.
+// completeHosts returns the primary and the hosts in Copies that have all of a shard now. It leaves out a primary that has lost the state,
+// and during a recovery every supervisor that is not a source.
 func (c Config) completeHosts(shard int) []Peer {
 	return slices.DeleteFunc(c.plannedHosts(shard), func(p Peer) bool {
 		if c.Opened {

@@ -19,7 +19,7 @@ func (c Config) Serves() bool { return !c.Opened && c.Serving != 0 && c.Serving 
 // ServesWhileLoading reports whether the task runs although its keys may still be arriving.
 func (c Config) ServesWhileLoading() bool { return c.Serves() && c.Loading }
 
-// Members returns the hosts to which the primary sends the changes of a shard.
+// Members returns the hosts to which the primary sends the changes of a shard. During a recovery, these are only the sources.
 func (c Config) Members(shard int) (replicas, joining, learners []Peer) {
 	if !c.Opened {
 		return ofShard(c.Sources, shard), nil, nil
@@ -27,7 +27,8 @@ func (c Config) Members(shard int) (replicas, joining, learners []Peer) {
 	return c.sourcesOf(shard), ofShard(c.Joining, shard), ofShard(c.Learners, shard)
 }
 
-// serve applies the report that a new primary has the state in memory. It returns false if commits have to wait for that primary's disk.
+// serve applies the report that a recovering primary has the state in memory: it begins an epoch in which that primary may commit through
+// the sources. It returns false if commits have to wait until the state is on that primary's disk.
 //
 // The first change makes stale the data of the former primary, and of any source that misses the change. That may happen only to
 // supervisors that are dead or block commits, because gust does not give up a working copy before its replacement is on disk.
@@ -40,9 +41,9 @@ func (c Config) serve(s Site, loading bool) (Config, bool) {
 	return next, ok
 }
 
-// withEligibleSources applies while a primary commits during a load. It lists in Eligible the sources that are dead or block commits, if
-// every shard has another source. The primary then asks to go on without them, and its load continues through both new epochs. The caller
-// knows that the primary is alive.
+// withEligibleSources keeps a failed source from blocking a primary that commits while its keys are still arriving, and does nothing at
+// other times. It lists in Eligible the sources that are dead or block commits, if every shard has another source. The primary then asks to
+// go on without them, and its transfer continues through both new epochs. The caller knows that the primary is alive.
 func (c Config) withEligibleSources(s Site) Config {
 	primary, _ := s.find(c.Owner)
 	if !c.ServesWhileLoading() || primary.Unknown || c.Eligible != nil {
@@ -53,7 +54,9 @@ func (c Config) withEligibleSources(s Site) Config {
 	}
 	reduced, ok := c.withWorkingSources(s)
 	next := c.sized(s.Shards).withEligible(s)
-	if !ok || next.Eligible == nil { // A primary of an older release does not ask.
+	// If the other sources do not suffice, nothing changes. A primary of an older release never asks to go on without a source, so its
+	// failed sources are dropped at once.
+	if !ok || next.Eligible == nil {
 		return reduced
 	}
 	next.Epoch++
@@ -61,8 +64,8 @@ func (c Config) withEligibleSources(s Site) Config {
 	return next
 }
 
-// withWorkingSources begins an epoch in which the primary commits through the sources that work. It returns c and false if these sources
-// do not suffice.
+// withWorkingSources begins an epoch in which a recovering primary commits through the sources that work, and makes the other sources
+// stale. It returns c and false if the working sources do not suffice, or if one of them has a full disk.
 func (c Config) withWorkingSources(s Site) (Config, bool) {
 	out, _ := partition(slices.Concat(c.Sources...), s.isOut)
 	next := c.sized(s.Shards).withStale(out).withStaleFormer()

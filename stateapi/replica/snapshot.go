@@ -21,9 +21,9 @@ func (o *Primary) Ahead(shard int) Position {
 	return at
 }
 
-// Certain reports whether a change, if it touches the shard, will be found by any recovery. A snapshot waits until this holds for the
-// change that was in progress when its export ended, because it may contain that change's keys. Replicas that are waiting for a snapshot
-// themselves are not counted, since they get the change with it.
+// Certain reports whether any recovery will find a change, because all awaited replicas have it. It is also true if the change does not
+// touch the shard. A snapshot may contain keys of the change that was in progress when its export ended, so it is not used until that
+// change is certain. Replicas that are waiting for a snapshot themselves are not counted, since they get the change with it.
 func (o *Primary) Certain(shard int, r Change) bool {
 	certain := true
 	if r.Touches(shard) && r.Number == o.current.Number {

@@ -6,14 +6,15 @@ package replica
 
 import "slices"
 
-// LoadOrder returns the offers from which a shard can be loaded, in the order in which to try them. It returns nil if no offer is usable,
-// or if any is erasure-coded. The first offer is the input of Resolve. A later offer can replace the first as soon as its replica has
-// reached the first offer's Level: whatever it has beyond that level is a Write that is on all replicas, which Resolve keeps.
+// LoadOrder returns the replicas (offers) from which a shard can be fetched while its task already runs, in the order in which to try them.
+// It returns nil if no offer is usable, or if any is erasure-coded. The first offer is the input of Resolve. A later offer can replace the
+// first as soon as its replica has applied the same batches: whatever it has beyond them is a Write that is on all replicas, which Resolve
+// keeps.
 func LoadOrder(shard int, offers []Offer) []Offer {
 	if slices.ContainsFunc(offers, func(o Offer) bool { return o.Stripe.Coded() }) {
 		return nil
 	}
-	turn := shard % max(len(offers), 1) // otherwise one host would send all shards
+	turn := shard % max(len(offers), 1) // each shard starts with another host, so that no host sends all shards
 	var order []Offer
 	for _, path := range RecoveryPaths(slices.Concat(offers[turn:], offers[:turn])) {
 		order = append(order, path.Offer)

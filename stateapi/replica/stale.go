@@ -23,8 +23,8 @@ func withNewest(list []Peer, hosts ...Peer) []Peer {
 	return all[max(len(all)-maxStale, 0):]
 }
 
-// withStale moves the given hosts from Sources, Copies, Joining and Eligible to Stale. It changes c's lists in place, so c must come from
-// sized.
+// withStale moves the given hosts from Sources, Copies, Joining and Eligible to Stale, so that commits go on without them and recoveries do
+// not read them. It changes c's lists in place, so c must be a copy from Config.sized.
 func (c Config) withStale(hosts []Peer) Config {
 	leaves := func(p Peer) bool { return slices.Contains(hosts, p) }
 	for i := range c.Copies {
@@ -75,8 +75,8 @@ func (c Config) withoutReplacedData(s Site) Config {
 		_, stale := partition(ofShard(c.Stale, i), func(p Peer) bool { return slices.Contains(working, p) })
 		c.Stale = withEntry(c.Stale, i, stale)
 	}
-	// A stale primary also occupies memory, so a working supervisor deletes that data without waiting for more supervisors to join the
-	// site.
+	// A former primary's stale data also occupies memory. A working supervisor therefore deletes it once the state has all the replicas
+	// that the site has room for, even if more are wanted.
 	_, c.StalePrimaries = partition(c.StalePrimaries, func(p Peer) bool {
 		mayGo := settled && s.works(p)
 		return complete || mayGo || p == c.Owner
@@ -98,7 +98,7 @@ func (w SetRecord) StaleHolders(live []Candidate) []Peer {
 	return hosts
 }
 
-// liveStalePrimary returns the newest stale primary that is alive, or "".
+// liveStalePrimary returns the live former primary with the newest stale data, from which an operator can continue the state, or "".
 func (c Config) liveStalePrimary(s Site) Peer {
 	for _, p := range slices.Backward(c.StalePrimaries) {
 		if s.alive(p) {
@@ -148,7 +148,8 @@ func (w SetRecord) fromStale(v View) SetRecord {
 	return w
 }
 
-// rewoundTo makes a stale primary the primary again. The replicas may be ahead of it, so all of them become stale.
+// rewoundTo makes a former primary with stale data the primary again, at an operator's request. The replicas may be ahead of it, so all of
+// them become stale.
 func (c Config) rewoundTo(s Site, primary Peer) Config {
 	next := c.sized(s.Shards).withStale(c.Peers())
 	if c.Opened && !c.Lost {

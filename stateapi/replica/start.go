@@ -19,19 +19,22 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// maxStarts bounds the starts that a record lists. They are needed only until the remote replica is in sync again.
+// maxStarts bounds the openings of a state that its record lists. An entry is needed only until the replica in another site is in sync
+// again.
 const maxStarts = 8
 
-// Start is one opening of a state by a primary.
+// Start is one opening of a state by a primary. The record lists the latest starts, to detect that the state has lost changes which its
+// replica in another site still has.
 type Start struct {
 	// At identifies the start, and is its time in microseconds since 1970.
 	At int64 `json:"at"`
-	// Found is the number of the newest change that the state had when it was opened.
+	// Found is the number of the newest change that the state had when it was opened. If the previous primary had completed a later change,
+	// the state has gone back in time.
 	Found uint64 `json:"found,omitempty"`
 }
 
-// Progress identifies a primary by its start, and gives the newest change that it has completed. The zero value means that neither is
-// known.
+// Progress identifies a primary by its start, and gives the newest change that it has completed. It is kept with a replica in another site,
+// so that SetRecord.Lacks can tell whether the state has lost changes since. The zero value means that neither is known.
 type Progress struct {
 	Start Start `json:"start"`
 	// Done is the number of the newest change that is on all replicas in the primary's site.
@@ -46,7 +49,8 @@ func (o *Primary) Newest() (number uint64) {
 	return number
 }
 
-// WithStart returns the record with s appended to Starts, unless s is zero or already listed.
+// WithStart returns the record with an opening of the state appended to Starts, which keeps the newest maxStarts entries. It ignores a
+// start that is zero or already listed.
 func (w SetRecord) WithStart(s Start) SetRecord {
 	if s == (Start{}) || slices.Contains(w.Starts, s) {
 		return w

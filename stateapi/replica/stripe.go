@@ -15,7 +15,7 @@ const MaxPieces = 128
 
 // Stripe is one snapshot of a shard, coded into pieces. It never changes. The zero value stands for a full snapshot.
 type Stripe struct {
-	ID     uint64 // random, not 0
+	ID     uint64 // identifies the stripe; it is random and not 0
 	Data   int    // the number of pieces that restore the snapshot; with 1, each piece is the snapshot
 	Pieces int    // the number of pieces that were made
 	Bytes  int64  // the size of the snapshot
@@ -36,34 +36,36 @@ func (s Stripe) Kept() Stripe {
 type Piece struct {
 	Stripe
 	Index int // from 0 to Pieces - 1
-	// Series is the same for all rounds of a primary until one round has been staged on every host. Replicas can be anchored only in the
-	// last round of a series, so a host may drop the pieces of the earlier rounds.
+	// Series lets a host drop the pieces of failed rounds. It stays the same for a primary's rounds until one round has been staged on
+	// every host. Only the last round of a series can be used, so its piece replaces the host's earlier pieces of that series.
 	Series uint64
 	File   string `json:",omitempty"` // the name of the file on the replica host
 }
 
-// Level identifies the batches that a set of keys includes: the Prepares up to one change number, and the Writes up to another.
+// Level says how recent a shard's keys are: they include the committed Prepares up to one change number, and the final Writes up to
+// another. Levels show whether a snapshot or a replica already contains a batch.
 type Level struct {
 	Committed uint64 `json:",omitempty"`
 	Written   uint64 `json:",omitempty"`
 }
 
-// Level returns the level of a shard's keys at the position.
+// Level returns the last committed Prepare and the last final Write at the position, which together determine the shard's keys.
 func (p Position) Level() Level { return Level{p.Committed, p.Written} }
 
-// Covers reports whether l includes every batch of o.
+// Covers reports whether keys at level l are at least as recent as keys at level o, in both their Prepares and their Writes.
 func (l Level) Covers(o Level) bool { return l.Committed >= o.Committed && l.Written >= o.Written }
 
-// With returns the level that includes the batches of both l and o.
+// With returns the later committed Prepare and the later final Write of l and o, which is the level of keys that include the batches of
+// both.
 func (l Level) With(o Level) Level {
 	return Level{max(l.Committed, o.Committed), max(l.Written, o.Written)}
 }
 
-// Shelf describes the snapshot that precedes a replica's batches, and the pieces that the replica holds. Its methods never write into the
-// array behind Pieces, so a Shelf can be copied.
+// Shelf describes the snapshot on top of which a replica's batches apply, and the erasure-coded pieces that the replica holds. Its methods
+// never write into the array behind Pieces, so a Shelf can be copied.
 type Shelf struct {
 	Stripe Stripe  `json:",omitzero"`  // the stripe in which the replica is anchored; zero for a full snapshot
-	Floor  Level   `json:",omitzero"`  // the batches that the replica has only as part of the snapshot
+	Floor  Level   `json:",omitzero"`  // the batches that exist only in the snapshot; a new snapshot must include them
 	Pieces []Piece `json:",omitempty"` // the piece of Stripe, and of newer stripes in which other replicas may be anchored
 }
 
@@ -75,7 +77,7 @@ func (s *Shelf) Piece(id uint64) (Piece, bool) {
 	return Piece{}, false
 }
 
-// Stage adds a piece to the shelf, and drops the pieces from earlier rounds of the same Series.
+// Stage adds a piece that the replica does not use yet. It drops the pieces of the same Series, which are left from failed rounds.
 func (s *Shelf) Stage(p Piece) {
 	s.Drop(func(o Piece) bool { return o.Series == p.Series })
 	s.Pieces = append(s.Pieces, p)
@@ -102,7 +104,8 @@ func (s *Shelf) Anchor(id uint64, at Level) (Piece, bool) {
 	return p, true
 }
 
-// Offer is what a replica host has of a shard after a new primary has sealed it.
+// Offer is what a replica host has of a shard after a new primary has sealed it. The new primary compares the offers to choose the replica
+// from which it recovers the shard.
 type Offer struct {
 	From Peer
 	Copy
@@ -134,7 +137,8 @@ func RecoveryPaths(offers []Offer) []RecoveryPath {
 	return paths
 }
 
-// pieceHosts returns the host of each piece of a coded stripe, or nil if there are too few pieces.
+// pieceHosts returns the host of each piece of an erasure-coded stripe by the piece's index, with "" for a piece that nobody offers. It
+// returns nil if the stripe is not coded, or has too few pieces to be restored.
 func pieceHosts(offers []Offer, s Stripe) []Peer {
 	if !s.Coded() {
 		return nil
