@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file interleaves the backlogs that the spouts of a new version read first. It performs no I/O.
+// This file interleaves the backlogs that the spouts of a new version read first, so that an event-time window gets their tuples roughly in
+// the order of their events. It performs no I/O.
 //
 // A spout's backlog enters its gateway within a moment, so its stamps say nothing about its order. Storm's window also skips a tuple that
 // is not yet late, if it stands behind a tuple that is newer by more than the lag. The first tuples of each stream and site are therefore
@@ -15,7 +16,7 @@ import (
 	"time"
 )
 
-// rateSpan is the least time over which a rate is measured.
+// rateSpan is the least time that a stream's stamps must span before its rate of tuples is estimated from them.
 const rateSpan = 2 * time.Second
 
 // backdated estimates when each tuple of one stream would have arrived without a backlog, in milliseconds since 1970. stamps has the
@@ -37,7 +38,8 @@ func backdated(stamps []stamp, began stamp) []float64 {
 	return times
 }
 
-// backlogInterval estimates the milliseconds between the records of a backlog. The first stamps, up to the index old, are from an earlier version.
+// backlogInterval estimates the milliseconds between the records of a spout's backlog, by which its tuples are dated back. The stamps
+// before the index old are from an earlier version of the topology.
 func backlogInterval(stamps []stamp, old int) float64 {
 	if old == len(stamps) {
 		return 0
@@ -48,7 +50,7 @@ func backlogInterval(stamps []stamp, old int) float64 {
 		return meanInterval(stamps[max(recent-1, 0):])
 	}
 	even := float64(last-stamps[old-1]) / float64(len(stamps)-old)
-	if usual := meanInterval(stamps[:old]); usual > 0 && even > 2*usual { // The producers have paused too.
+	if usual := meanInterval(stamps[:old]); usual > 0 && even > 2*usual { // The data source paused during the update too.
 		return usual
 	}
 	return even
@@ -62,7 +64,8 @@ func meanInterval(stamps []stamp) float64 {
 	return float64(stamps[len(stamps)-1]-stamps[0]) / float64(len(stamps)-1)
 }
 
-// stagedTimes returns the backdated time of each stamped tuple that the merge has not passed on yet. began is when the new version started.
+// stagedTimes estimates when each staged tuple that has a stamp would have arrived without a backlog, so that the spouts' backlogs can be
+// interleaved. began is when the new version started.
 func (m *merge) stagedTimes(all *tasks, began stamp) map[ref]float64 {
 	times := map[ref]float64{}
 	for _, s := range m.sources {
@@ -79,8 +82,8 @@ func (m *merge) stagedTimes(all *tasks, began stamp) map[ref]float64 {
 	return times
 }
 
-// stagedByStream returns the source's stamped tuples that the merge has not passed on yet, by stream. The streams are kept apart, because
-// their spouts start at different times.
+// stagedByStream returns the source's staged tuples that have a stamp, by Storm stream. Each stream's backlog is dated back separately,
+// because the spouts start at different times.
 func (s *source) stagedByStream(all *tasks) map[streamID][]ref {
 	streams := map[streamID][]ref{}
 	for _, b := range s.staged {
@@ -89,7 +92,7 @@ func (s *source) stagedByStream(all *tasks) map[streamID][]ref {
 		}
 		for i, h := range b.tuples {
 			var c wireTuple
-			_, _ = c.fromBatch(b.body[h.at:]) // The batch was checked on arrival.
+			_, _ = c.fromBatch(b.body[h.at:]) // The batch was checked on arrival, so decoding cannot fail.
 			id := all.streamIDOf(&c)
 			streams[id] = append(streams[id], ref{b, i})
 		}
@@ -97,7 +100,8 @@ func (s *source) stagedByStream(all *tasks) map[streamID][]ref {
 	return streams
 }
 
-// interleave sorts the delivery queue of each of the merge's tasks by the backdated times of its tuples.
+// interleave sorts each of the merge's lanes by times, the estimated arrival of each tuple without a backlog. A window then gets the
+// backlogs of a new version's spouts mixed, and not one after another.
 func (m *merge) interleave(t *trees, times map[ref]float64) {
 	for _, task := range t.busy {
 		queue := t.lanes[task].queue[t.lanes[task].head:]

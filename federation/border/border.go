@@ -31,12 +31,13 @@ const (
 	// a site.
 	tick       = 100 * time.Millisecond
 	retryPause = 200 * time.Millisecond
-	// dialTimeout is short, because the next attempt may find a worker's name at another address.
+	// dialTimeout limits an attempt to connect to a worker. It is short, because the next attempt may find the worker's host name at
+	// another address.
 	dialTimeout = 5 * time.Second
 	// ioTimeout limits a write, and the wait for the rest of a frame.
 	ioTimeout = time.Minute
-	// maxStatus limits the size in bytes of a frame that is not a tuple. maxIdleConns limits the connections to a port that
-	// have not sent a tuple yet.
+	// maxStatus limits the size in bytes of a worker's frame that is not a tuple, such as a back-pressure status. maxIdleConns limits the
+	// connections to one of the border's ports that have not sent a tuple yet.
 	maxStatus    = 1 << 20
 	maxIdleConns = 512
 )
@@ -49,20 +50,23 @@ type Config struct {
 	Span multisite.Record
 	// Bind is the address on which the ports listen. The empty string means all addresses.
 	Bind string
-	// Dir holds a directory for each channel's buffer. The caller must keep other processes out of it. When a buffer holds more than Buffer
-	// bytes, the workers get back-pressure. The directories of earlier versions lie beside it, named by the ids of the versions.
+	// Dir holds the channels' buffers, and the caller must keep other processes out of it. The directories of earlier versions lie beside
+	// it, named by their topology ids. Buffer is the size in bytes above which a channel's buffer is full, which causes back-pressure or
+	// shedding.
 	Dir    string
 	Buffer int64
-	// Adopts lets the Border accept, through Adopt, the tuples that a standby gateway hands over.
+	// Adopts enables Adopt, by which the Border takes over the tuples that a formerly active gateway of this site still has on its disk.
 	Adopts bool
-	// Mirrors has the site's standby gateways, and may be nil.
+	// Mirrors copies the buffers to the site's standby gateways. It may be nil.
 	Mirrors *mirror.Set
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
-	// Congested reports whether a reachable member site has a full buffer on a cycle (multisite.Flow.Congested). It may be nil.
+	// Congested reports whether a reachable member has a full buffer on a cycle of bolts (multisite.Flow.Congested). The Border then
+	// withholds the acks of the spouts that feed cycles, to prevent a deadlock. It may be nil.
 	Congested func() bool
-	// LacksClocks reports whether a member is known to send no clocks for this topology, as gust 0.5.0 and earlier do. It may be nil.
+	// LacksClocks reports whether a member is known to send no clocks for this topology, as with gust 0.5.0 and earlier, so that no merge
+	// waits for them. It may be nil.
 	LacksClocks func(site string) bool
 	// Guard returns the functions that authenticate or encrypt the connections to and from workers. Run calls it before it
 	// opens a port. Guard and both functions may be nil.
@@ -73,7 +77,7 @@ type Config struct {
 // any goroutine.
 type Border struct {
 	cfg        Config
-	version    string // version of the placement's routes; both ends of a channel must agree on it
+	version    string // the routing version, on which both ends of a channel must agree
 	log        *zap.Logger
 	warnings   rate.Sometimes
 	tasks      *tasks
@@ -83,8 +87,8 @@ type Border struct {
 	pressure   pressure
 	cycleRoles map[int32]cycleRole
 	ordering   *ordering   // mu guards ordering.merges
-	congested  atomic.Bool // the last result of checkCongestion
-	inactive   atomic.Bool // see SetActive
+	congested  atomic.Bool // a buffer on a cycle of bolts is full in some site, so the spouts that feed cycles get no acks
+	inactive   atomic.Bool // the topology's spouts are deactivated, so the tuples that merges have delivered do not time out
 	assigned   signal
 	ended      chan struct{}
 	goroutines sync.WaitGroup          // the goroutines that Run waits for
@@ -92,8 +96,9 @@ type Border struct {
 	adoptions  chan adoption
 	resumed    atomic.Bool // set once the buffers on the disk are open
 	earlier    []*earlierVersion
-	inherited  []*workerConn // connections of the previous Border, until Run serves them
-	// These are the results of Config.Guard. Run sets them before it starts any goroutine.
+	inherited  []*workerConn // the workers' connections that the previous Border has handed over, until Run serves them
+	// secureClient and secureServer authenticate or encrypt the connections to and from workers, and may be nil. Run gets them from
+	// Config.Guard before it starts any goroutine.
 	secureClient, secureServer func(net.Conn) (net.Conn, error)
 
 	queuesMu   sync.Mutex // guards queues, unbuffered and stranded
@@ -107,13 +112,13 @@ type Border struct {
 	receivers    map[channel]*receiver
 	trees        *trees
 	queueReports *queueReports
-	senders      map[*workerConn]bool // worker connections that have sent a tuple
+	senders      map[*workerConn]bool // worker connections that have sent a tuple, which Retire hands to the next Border
 	addresses    map[int32]string     // host:port of each local task, from the assignment
-	workers      map[string]*worker   // by address; a worker is added when its first status arrives
-	routes       []route              // by task
+	workers      map[string]*worker   // connections to the local workers by address, each added with its first back-pressure status
+	routes       []route              // the local worker that gets each task's tuples, by task id
 	unconfirmed  []int32              // ackers that have not answered the probe; deliveries wait for them
 	probe        int64                // root id of the current probe
-	deferredAcks []anchor             // anchors of checkpoint tuples whose acker was not ready
+	deferredAcks []anchor             // anchors of checkpoint tuples, to be acked once their acker can be reached
 }
 
 // New returns a Border. It opens and starts nothing.
@@ -183,7 +188,7 @@ func (b *Border) Run(ctx context.Context) error {
 		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
 	b.goroutines.Wait()
-	for _, c := range b.inherited { // Run ended before it could serve them.
+	for _, c := range b.inherited { // Close the previous Border's worker connections if Run ended before it could serve them.
 		_ = c.Close()
 	}
 	err := errors.Join(context.Cause(ctx), b.closeLeftovers(context.WithoutCancel(ctx)))
@@ -233,7 +238,8 @@ func (b *Border) open(ctx context.Context) error {
 	return b.drainStranded(ctx)
 }
 
-// SetActive tells the Border whether the topology's spouts run. A new Border assumes that they do.
+// SetActive tells the Border whether the topology's spouts run. While they do not, the tuples that event-time windows hold do not time out.
+// A new Border assumes that they run.
 func (b *Border) SetActive(active bool) { b.inactive.Store(!active) }
 
 // Resumed reports whether Run has opened the buffers that it found on the disk.

@@ -23,9 +23,11 @@ const regionShift = 16
 
 // broadcasts describes the streams of a plan that the gateway copies to every region of a regional bolt.
 type broadcasts struct {
-	// copier is the first task of topology.BroadcastID, or 0.
+	// copier is the first task of topology.BroadcastID, the bolt by which the gateway gets a copy of each broadcast tuple. It is 0 without
+	// that bolt.
 	copier uint64
-	// receivers has the regional bolts of each stream, keyed by the first task of the emitting component and the stream's id.
+	// receivers has the regional bolts that read each broadcast stream, keyed by the first task of the emitting component and the stream's
+	// id.
 	receivers map[[2]uint64][]multisite.Component
 }
 
@@ -35,7 +37,7 @@ func broadcastsOf(p multisite.Plan) broadcasts {
 		all.copier = uint64(p.Components[i].First)
 	}
 	for _, b := range p.Broadcasts {
-		from, _ := p.Component(b.From) // An unknown component has no stream and no regions.
+		from, _ := p.Component(b.From) // The error can be ignored, because an unknown component matches no tuple.
 		to, _ := p.Component(b.To)
 		if p.Placement.IsRegional(to.ID) {
 			key := [2]uint64{uint64(from.First), uint64(slices.Index(from.Streams, b.Stream) + 1)}
@@ -45,7 +47,8 @@ func broadcastsOf(p multisite.Plan) broadcasts {
 	return all
 }
 
-// regionOf returns the wireTuple.region that stands for a site, or 0 if the task is not regional or does not run there.
+// regionOf returns the number by which a buffered tuple names one of the task's regions (wireTuple.region). It is 0 if the task is not
+// regional or does not run in the site.
 func (t *task) regionOf(site string) uint64 {
 	if !t.at.Regional {
 		return 0
@@ -53,8 +56,8 @@ func (t *task) regionOf(site string) uint64 {
 	return uint64(slices.Index(t.at.Sites, site) + 1)
 }
 
-// destination returns the site that gets a tuple for this task, given the tuple's wireTuple.region. It returns "" if the task lacks that
-// region.
+// destination returns the site that gets a tuple for this task. region is the tuple's 1-based index into the task's regions, or 0 for a
+// divided task. The result is "" if the task lacks that region.
 func (t *task) destination(region uint64) string {
 	switch {
 	case region == 0:
@@ -65,8 +68,8 @@ func (t *task) destination(region uint64) string {
 	return ""
 }
 
-// isForRegions reports whether a task belongs to a regional bolt or is the first task of topology.BroadcastID. A worker's tuple for either
-// gets its regions from tasks.copies.
+// isForRegions reports whether the gateway must choose the regions of a worker's tuple for a task. That holds for the tasks of regional
+// bolts, and for the first task of topology.BroadcastID.
 func (t *tasks) isForRegions(id uint64) bool {
 	if id == 0 || id >= uint64(len(t.all)) {
 		return false
@@ -105,7 +108,7 @@ func (t *tasks) copies(c wireTuple, here string) (all []wireTuple) {
 // gets a share of the anchors, so the tree is complete only when all copies are on the disk.
 func (r *workerReader) addCopies(ctx context.Context, c *wireTuple, anchors []byte) error {
 	copies := r.tasks.copies(*c, r.cfg.Site)
-	if len(copies) == 0 { // tasks.channelOf refuses the tuple with an error.
+	if len(copies) == 0 { // The tuple is invalid, and enqueue returns the error that says why.
 		return r.enqueue(ctx, c, anchors, int32(c.task))
 	}
 	rest := slices.Clone(anchors)
@@ -144,8 +147,9 @@ func (p *pressure) blocksRegions(t *tasks) bool {
 	return false
 }
 
-// regionIn returns the region that a tuple of an earlier version has in the current version. kept is false if the tuple is the copy for a
-// region that has been removed. A bolt that is no longer regional gets only the copy for the first region other than the site here.
+// regionIn translates the region number old of a tuple that an earlier version has buffered. kept is false if the tuple is a broadcast's
+// copy that is no longer needed: its region has been removed, or its bolt is no longer regional. That bolt keeps only the copy for the
+// first region other than the site here.
 func (h *hop) regionIn(t *tasks, old uint64, here string) (region uint64, kept bool) {
 	to := &t.all[h.task]
 	if !to.at.Regional {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file implements the upstream buffer, which stores a channel's batches until the receiver has released them.
+// This file implements a channel's buffer, which stores its batches on the sending gateway's disk until the receiver has released them.
 
 package border
 
@@ -26,11 +26,11 @@ import (
 
 const (
 	bufferFile = 16 << 20
-	// maxRecent is the number of bytes of the newest batches that are also kept in memory. maxRead is the number of bytes
-	// that are read from the buffer at once.
+	// maxRecent is the number of bytes of a buffer's newest batches that are also kept in memory, so that sending them needs no disk read.
+	// maxRead is the number of bytes that are read from a buffer at once.
 	maxRecent = 4 << 20
 	maxRead   = 256 << 10
-	// batchVersion is the tag of a batch in the journal.
+	// batchVersion is the format version with which each batch is tagged in a buffer's journal.
 	batchVersion = 1
 	markFile     = "released"
 )
@@ -43,13 +43,13 @@ type buffer struct {
 	journal *journal.Journal
 	mark    *os.File
 	log     *zap.Logger
-	// mirror is nil unless the site has standby gateways and the buffer is in use.
+	// mirror copies the buffer to the site's standby gateways. It is nil if there are none, or if the buffer is open only to be drained.
 	mirror *mirror.Item
 	// incarnation is chosen at random each time the buffer is opened. Batches are sent before their fsync, so after a crash
 	// the same position may belong to a different batch. A new incarnation tells the receiver to forget the positions that
 	// it has seen.
 	incarnation uint64
-	marked      uint64 // the position in the mark file; after opening, only trim uses this field
+	marked      uint64 // the released position in the mark file; after opening, only trim uses this field
 
 	mu       sync.Mutex // guards the fields below, and keeps recent in the journal's order
 	recent   []journal.Record
@@ -74,14 +74,14 @@ func openBuffer(ctx context.Context, dir string, log *zap.Logger) (*buffer, erro
 		if b.marked <= j.End() {
 			b.released = max(b.released, b.marked)
 		}
-	} else if err := b.setMark(b.released); err != nil { // Write it now, while the disk has space.
+	} else if err := b.setMark(b.released); err != nil { // Write a missing or damaged mark file now, while the disk has space.
 		return nil, errors.Join(fmt.Errorf("open upstream buffer: %w", err), mark.Close(), j.Close(ctx))
 	}
 	return b, nil
 }
 
-// add appends a copy of a batch, which is durable after the next sync. If the journal has already allocated space for it,
-// the write is deferred until that sync or the next add, so that a single tuple can be sent first.
+// add appends a copy of a batch, which is durable after the next sync. If the journal has already allocated space for it, the write is
+// deferred until that sync or the next add, so that the batch can be sent without waiting for the write.
 func (b *buffer) add(batch []byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,7 +102,8 @@ func (b *buffer) add(batch []byte) error {
 	return nil
 }
 
-// writeDeferred writes the deferred batch, if there is one, to the journal. The caller holds mu.
+// writeDeferred writes the newest batch to the journal, if add has put off that write in order to send the batch first. The caller holds
+// mu.
 func (b *buffer) writeDeferred() error {
 	if b.deferred.End == 0 {
 		return nil
@@ -114,14 +115,14 @@ func (b *buffer) writeDeferred() error {
 	return nil
 }
 
-// evict removes the batches that end at or before position from memory. The caller holds mu.
+// evict removes the batches that end at or before position from the buffer's cache in memory. The caller holds mu.
 func (b *buffer) evict(position uint64) {
 	n := b.after(position)
 	clear(b.recent[:n])
 	b.recent = b.recent[n:]
 }
 
-// after returns the index in recent of the first batch that ends after position. The caller holds mu.
+// after returns the index of the first batch in the cache b.recent that ends after position. The caller holds mu.
 func (b *buffer) after(position uint64) int {
 	return sort.Search(len(b.recent), func(i int) bool { return b.recent[i].End > position })
 }

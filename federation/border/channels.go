@@ -20,19 +20,19 @@ import (
 // gets a separate channel.
 type channel struct {
 	site string // the site at the other end
-	// Bolt is the bolt's first task. Shed is 0 if tuples may not be shed, and otherwise 1 plus the index of the stream's
-	// rule in the plan.
+	// Bolt is the bolt's first task. Shed is 0 if the channel's tuples may not be shed, and otherwise 1 plus the index of their stream's
+	// rule in multisite.Plan.Shed.
 	Bolt int32 `json:"bolt"`
 	Shed int   `json:"shed"`
-	// Stranded marks an additional channel for tuples that are sent directly from a buffer of an earlier placement.
+	// Stranded marks an additional channel without a buffer of its own, which sends the tuples of a stranded buffer.
 	Stranded bool `json:"stranded,omitempty"`
 }
 
-// channelDirFormat is the name of a channel's buffer within the directory of its placement. Its arguments are Bolt, Shed
-// and the site.
+// channelDirFormat is the name of a channel's buffer within the directory of its routing version. Its arguments are the channel's Bolt,
+// Shed and site.
 const channelDirFormat = "%d.%d.%s"
 
-// trashDir is the name that a drained buffer has while it is being deleted.
+// trashDir is the name to which an emptied buffer is renamed before its deletion, so that a crash leaves no partial buffer in its place.
 const trashDir = "poured"
 
 // isValidChannel reports whether a channel that was named by a peer or a directory is valid for this topology.
@@ -72,7 +72,7 @@ func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, erro
 	if q.syncSoon, err = lowlatency.NewAlarm(); err != nil {
 		return nil, errors.Join(err, buffer.close(ctx))
 	}
-	q.updatePressure() // A reopened buffer may already be full.
+	q.updatePressure() // A reopened buffer may already be full, and must then cause back-pressure.
 	b.queues[ch] = q
 	b.goroutines.Go(func() { b.stop(q.syncAndAck(ctx)) })
 	b.goroutines.Go(func() { q.syncSoon.Run(ctx, q.toSync.raise) })
@@ -86,7 +86,7 @@ func (q *outboundQueue) noteBacklog() {
 	if start == end {
 		return
 	}
-	batches, _ := q.buffer.read(nil, start, min(end, start+maxRead)) // The sender reports a buffer that cannot be read.
+	batches, _ := q.buffer.read(nil, start, min(end, start+maxRead)) // A read error can be ignored here, because the channel's sender reports it.
 	for _, batch := range batches {
 		q.streamStats.noteOld(q.tasks, batch.Body, end)
 	}
@@ -112,7 +112,7 @@ func (h *batchBuilder) reset() {
 	h.anchors = h.anchors[:0]
 }
 
-// sorter keeps a batchBuilder for each channel that it has seen. There are few channels, so a slice is enough.
+// sorter sorts outgoing tuples into one batch for each channel. There are few channels, so a slice of builders is enough.
 type sorter struct {
 	*Border
 	builders []*batchBuilder

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// silentAfter is how long a channel to a window must have sent nothing before Sources reports its site. unstampedKept is how long
-	// Sources reports a site as unordered after a batch without a stamp.
+	// silentAfter is how long a channel to an event-time window must have sent nothing before Border.Sources reports its site as silent.
+	// unstampedKept is how long Sources reports a site as unordered after a batch without a stamp.
 	silentAfter   = 5 * time.Second
 	unstampedKept = time.Minute
-	// maxSkew is the greatest difference between another gateway's clock and the local clock that Sources does not report.
+	// maxSkew is the greatest difference between another gateway's clock and the local clock that is not reported to operators.
 	maxSkew = time.Second
 )
 
@@ -48,8 +48,8 @@ func (q *outboundQueue) appendStreams(all []multisite.StreamFlow) []multisite.St
 	return all
 }
 
-// forgetDelivered removes the delivered batches from the stream statistics. A receiver of an older release does not report deliveries, so
-// its batches count as waiting until it releases them. The caller holds mu.
+// forgetDelivered removes the delivered batches from the stream statistics, so that they no longer count towards the age of the backlog. A
+// receiver of an older release does not report deliveries, so its batches count until it releases them. The caller holds mu.
 func (q *outboundQueue) forgetDelivered() {
 	position, _ := q.buffer.extent()
 	if s := q.sender.Load(); s != nil {
@@ -77,7 +77,8 @@ func (b *Border) Sources() (all []multisite.Source) {
 	return all
 }
 
-// describe reports whether the merge's channels from one site are silent, unordered or skewed. now is the time since began.
+// describe reports for operators whether the merge's channels from one site are silent, cannot be ordered for lack of stamps or clocks, or
+// have a skewed clock. now is the time since began, the Border's start.
 func (m *merge) describe(site string, began time.Time, now time.Duration) multisite.Source {
 	found := multisite.Source{Site: site}
 	for _, s := range m.sources {

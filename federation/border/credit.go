@@ -15,15 +15,15 @@ import (
 	"sort"
 )
 
-// A receiver sends its sender big-endian u64s. The top two bits say what the position in the other bits means. A sender that has not set
-// Hello.Refetches gets only releases. The answer to a fetchMessage is a batch that has the message in place of its end position, and is
-// empty if the sender has shed or lost it.
+// These are the messages from a channel's receiver to its sender. Each is a big-endian u64 whose top two bits say what the position in the
+// other bits means. A sender that has not set Hello.Refetches gets only releases. The answer to a fetchMessage is a batch that has the
+// message in place of its end position, and is empty if the sender has shed or lost it.
 //
 // Only a sender that has set Hello.Stamps gets a deliveredMessage, which then comes first and says that the receiver understands stamps.
 // The sender then sends its clock as an empty batch that has a clockMessage with the stamp in place of its end position. requeue.go defines
 // one more message, the request to requeue tuples.
 const (
-	releaseMessage   = iota << 62 // all batches before the position are done
+	releaseMessage   = iota << 62 // all batches before the position are processed, so the sender may free them
 	creditMessage                 // batches that begin before the position may be sent
 	fetchMessage                  // the batch that begins at the position is to be sent again
 	deliveredMessage              // all tuples before the position have been delivered once
@@ -33,31 +33,33 @@ const (
 )
 
 const (
-	// maxDelivered bounds the bytes of the batches that are in memory although all their tuples have been delivered.
+	// maxDelivered bounds the bytes of a receiver's batches that stay in memory although all their tuples have been delivered. Older
+	// delivered batches are evicted.
 	maxDelivered = window / 2
-	// maxRefetched bounds the bytes of the batches that have been fetched again. The last batch may extend beyond it.
+	// maxRefetched bounds the bytes of a receiver's evicted batches that are being fetched or are in memory again. The last batch may
+	// extend beyond it.
 	maxRefetched = window / 4
-	// maxRecords bounds the memory for the delivery records of a channel, in bytes. A batch's record needs batchRecord bytes, and a tuple's
-	// record needs tupleRecord bytes.
+	// maxRecords bounds the bytes with which a receiver tracks its unreleased batches, including the evicted ones. The sender gets no extra
+	// credit beyond it. Tracking takes batchRecord bytes for a batch, and tupleRecord bytes for each tuple.
 	maxRecords  = 256 << 20
 	batchRecord = 160
 	tupleRecord = 24
 )
 
-// residence says where the body of a batch is.
+// residence says whether the encoded tuples of a received batch are in memory, or have been evicted and must be fetched from the sender.
 type residence uint8
 
 const (
 	received  residence = iota // in memory, and counted against the credit
-	evicted                    // only at the sender
-	wanted                     // only at the sender, and needed for a delivery
-	requested                  // requested from the sender, and not received yet
-	refetched                  // in memory again
+	evicted                    // freed, so that only the sender has the batch's tuples
+	wanted                     // evicted and needed for a delivery, but not requested from the sender yet
+	requested                  // evicted and requested from the sender, but not received yet
+	refetched                  // in memory again after an eviction
 )
 
 func (b *batch) hasBody() bool { return b.residence == received || b.residence == refetched }
 
-// recordBytes returns the memory that a batch needs apart from its body.
+// recordBytes returns the memory that tracking a batch and its tuples takes, which an eviction does not free.
 func (b *batch) recordBytes() int { return batchRecord + tupleRecord*len(b.tuples) }
 
 // dropBody frees the body of a batch, or cancels its fetch.
@@ -109,15 +111,15 @@ func (in *receiver) appendMessages(out []byte) []byte {
 	}
 	out = in.requeues.appendRequest(in.appendFetches(out))
 	hasRoom := in.records < maxRecords && in.bytes < window
-	// New tuples wait for the tuples that are delivered again, which are older.
+	// Grant extra credit only while no evicted batch waits to be requested, because its tuples are older than any new ones.
 	if in.evictedTo > in.released && hasRoom && !in.wants {
 		out = binary.BigEndian.AppendUint64(out, creditMessage|(in.received+uint64(window-in.bytes)))
 	}
 	return out
 }
 
-// appendFetches appends a fetchMessage for each evicted batch that is needed again, as far as maxRefetched allows. It begins with the batch
-// for which a lane waits.
+// appendFetches appends a request to the sender for each evicted batch that is needed again, until maxRefetched bytes are requested or in
+// memory. It begins with the batch for which a lane waits.
 func (in *receiver) appendFetches(out []byte) []byte {
 	if !in.wants {
 		return out
@@ -142,9 +144,9 @@ func (in *receiver) appendFetches(out []byte) []byte {
 	return out
 }
 
-// demand makes a batch the next to be fetched, because a lane waits for it. If other refetched batches fill the memory, they are evicted
-// again, because they may be behind the demanded batch in that lane. Only one demand counts at a time, or two lanes could keep taking the
-// memory from each other.
+// demand makes an evicted batch the next to be fetched, because a lane waits for it. If other refetched batches fill the memory, they are
+// evicted again, because their tuples may be behind this batch in that lane. A receiver serves one demand at a time, or two lanes could
+// keep taking the memory from each other.
 func (b *batch) demand() {
 	in := b.from
 	b.want()
@@ -159,7 +161,7 @@ func (b *batch) demand() {
 	in.toReport.raise()
 }
 
-// want notes that an evicted batch is needed for a delivery.
+// want has a batch fetched from the sender if it is evicted, because one of its tuples must be delivered again.
 func (b *batch) want() {
 	if b.residence == evicted {
 		b.residence = wanted
@@ -168,7 +170,8 @@ func (b *batch) want() {
 	}
 }
 
-// fetchAgain marks all batches whose residence is r to be fetched again. It frees their bodies, or cancels their running fetches.
+// fetchAgain evicts the batches in the state r, and has them requested from the sender anew. It serves to free memory, or to repeat the
+// requests of a broken stream.
 func (in *receiver) fetchAgain(r residence) {
 	for _, b := range in.batches {
 		if b.residence == r {
@@ -183,7 +186,7 @@ func (in *receiver) indexOf(start uint64) int {
 	return sort.Search(len(in.batches), func(i int) bool { return in.batches[i].start >= start })
 }
 
-// requestedBatch returns the batch that begins at a position, if it has been requested again.
+// requestedBatch returns the evicted batch that begins at a position if the receiver awaits it from the sender, and otherwise nil.
 func (in *receiver) requestedBatch(start uint64) *batch {
 	i := in.indexOf(start)
 	if i == len(in.batches) {

@@ -22,18 +22,20 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 )
 
-// minHeadroom is the least number of bytes by which a buffer on a cycle may exceed Config.Buffer. The headroom equals Config.Buffer if that
-// is larger, because an entire buffer may be waiting to enter the cycle.
+// minHeadroom is the least number of bytes by which a buffer on a cycle of bolts may exceed Config.Buffer without back-pressure, so that
+// the tuples in the cycle keep moving. The headroom equals Config.Buffer if that is larger, because an entire buffer may be waiting to
+// enter the cycle.
 const minHeadroom = 64 << 20
 
-// cycleRole says what a bolt has to do with the cycles that cross sites.
+// cycleRole says whether a bolt is on a cycle that crosses sites or feeds one, which decides how its channels avoid a deadlock.
 type cycleRole struct {
 	// on is true if the bolt is a part of a cycle. feeds is true if the bolt's tuples can reach a cycle whose spouts all have a limit of
 	// pending tuples, and so can be stopped.
 	on, feeds bool
 }
 
-// cycleRolesOf returns each component's cycleRole, keyed by its first task. The map is empty if no cycle crosses sites.
+// cycleRolesOf returns whether each component is on a cycle that crosses sites or feeds one, keyed by its first task. The map is empty if
+// no cycle crosses sites.
 func cycleRolesOf(s multisite.Record) map[int32]cycleRole {
 	roles := map[int32]cycleRole{}
 	for _, cycle := range s.CrossingCycles() {
@@ -47,7 +49,8 @@ func cycleRolesOf(s multisite.Record) map[int32]cycleRole {
 	return roles
 }
 
-// checkCongestion runs once a tick, and notes whether a channel of this site or another is congested.
+// checkCongestion runs once a tick, and notes whether any site has a full buffer on a cycle of bolts. The spouts that feed cycles then get
+// no acks.
 func (b *Border) checkCongestion() {
 	if len(b.cycleRoles) == 0 {
 		return
@@ -60,7 +63,8 @@ func (b *Border) checkCongestion() {
 	b.congested.Store(here || b.cfg.Congested != nil && b.cfg.Congested())
 }
 
-// headroom returns how far the buffer may grow beyond Config.Buffer before it causes back-pressure.
+// headroom returns how far the buffer may exceed Config.Buffer without back-pressure, so that a cycle of bolts does not deadlock. It is 0
+// for a channel that is on no cycle or may shed.
 func (q *outboundQueue) headroom() int64 {
 	if !q.cycleRoles[q.channel.Bolt].on || q.channel.Shed > 0 {
 		return 0
@@ -68,8 +72,8 @@ func (q *outboundQueue) headroom() int64 {
 	return max(q.cfg.Buffer, minHeadroom)
 }
 
-// ackUnlessEntering acks anchors, and returns the anchors that have to wait. An anchor waits if its acker is not ready, or if it belongs to
-// a local spout's tuple that would enter a cycle while a cycle is congested.
+// ackUnlessEntering acks anchors, and returns the anchors that have to wait. An anchor waits if its acker cannot take a message. While a
+// buffer on a cycle of bolts is full, the anchors of local spouts' tuples that feed a cycle wait too, which stops these spouts.
 func (q *outboundQueue) ackUnlessEntering(anchors []anchor) []anchor {
 	if !q.congested.Load() || !q.cycleRoles[q.channel.Bolt].feeds {
 		return q.ack(anchors)

@@ -24,15 +24,16 @@ func (b *Border) toAcker(task int32) *worker {
 
 func (t *tasks) ackerOf(root int64) int32 { return t.ackers[tuple.AckerIndex(root, len(t.ackers))] }
 
-// ack acks anchors on behalf of their bolts, and returns the anchors whose acker is not ready.
+// ack acks anchors on behalf of their bolts. It returns the anchors that must be retried, because their acker's worker is not connected or
+// has too much unwritten output.
 func (b *Border) ack(anchors []anchor) []anchor {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.ackLocked(anchors)
 }
 
-// ackOrDefer acks the anchors of tuples that are not sent to another site. Anchors whose acker is not ready are kept, up to a limit, for
-// poll to retry.
+// ackOrDefer acks the anchors of checkpoint tuples, which are not sent to another site. Anchors whose acker cannot take a message are kept,
+// up to a limit, and retried at each tick.
 func (b *Border) ackOrDefer(anchors []anchor) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -54,28 +55,28 @@ func (b *Border) ackLocked(anchors []anchor) []anchor {
 	})
 }
 
-// deliver sends the workers as many queued tuples as they can accept, unless a probe is unanswered. The caller holds mu.
+// deliver sends the local workers as many tuples from the lanes as they can accept, unless a probe is unanswered. The caller holds mu.
 func (b *Border) deliver() {
 	if len(b.unconfirmed) == 0 {
 		now := b.now()
 		b.ordering.release(b.tasks, b.trees, now)
 		b.trees.deliver(now, b.sendToWorker)
-		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge may release more once its lanes have advanced.
+		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge may pass on more batches once its lanes have advanced.
 			b.trees.deliver(now, b.sendToWorker)
 		}
 	}
 	b.flush()
 }
 
-// sendToWorker appends a tuple, and the __ack_init of its tree, to the workers' output. It returns the tuple's new stage. The
-// caller holds mu.
+// sendToWorker appends an incoming tuple to the output for its worker, and the __ack_init of its tree to the output for its acker. It
+// returns the tuple's new state: pending, done if it gets no tree, or queued if a worker cannot take it yet. The caller holds mu.
 func (b *Border) sendToWorker(r ref) stage {
 	to := b.routes[r.delivery().task]
 	if to.worker == nil || to.blocked || to.worker.closing || len(to.worker.out) >= maxUnwritten {
 		return queued
 	}
 	var c wireTuple
-	_, _ = c.fromBatch(r.batch.body[r.delivery().at:]) // The batch was checked on arrival.
+	_, _ = c.fromBatch(r.batch.body[r.delivery().at:]) // The batch was checked on arrival, so decoding cannot fail.
 	if c.untracked || len(b.tasks.ackers) == 0 {
 		to.worker.out = c.appendFrame(to.worker.out, 0, 0)
 		return done
@@ -108,7 +109,8 @@ func (b *Border) reprobeLocked() {
 	}
 }
 
-// handleAnswers applies answers from ackers, and reports whether any of them was expected.
+// handleAnswers applies the ackers' acks, failures and timeout resets, and delivers further tuples. It reports whether any answer concerned
+// the current probe or a tuple that was not done.
 func (b *Border) handleAnswers(answers []answer) (awaited bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -25,6 +25,23 @@
 //     end position. Only then does the sender free that part of its buffer. A tuple that keeps failing is moved to the
 //     end of the buffer (requeue.go).
 //
+// # Terms
+//
+//   - A position is a byte offset in a channel's buffer. The mark file beside the buffer records the released position.
+//   - A channel's stream is its connection between two gateways. The stream of a tuple or a component is a Storm stream.
+//   - The credit is how far a sender may send ahead of the releases. To grant more, a receiver evicts delivered batches: it frees their
+//     bodies, the encoded tuples, and fetches a batch from the sender again if one of its tuples must be repeated.
+//   - A lane is the queue of incoming tuples for one local task. A tuple is queued in its lane, pending from its delivery until its ack,
+//     and then done. It is parked while it is set aside to wait for its sender, and requeued if the sender copies it to the buffer's end.
+//   - A lane's limit bounds its pending tuples, and adapts to the bolt. A setback is a sign that it has grown too far, such as many
+//     timeouts, and pauses its growth.
+//   - An answer is an acker's ack, failure or timeout reset. A probe is an empty tree that tests whether the answers reach this gateway.
+//   - To re-route a buffer is to move its tuples into the current channels, after an update or a change of the routing version
+//     (multisite.Placement.Routes). A buffer is stranded if the disk is too full for that, and its tuples are then sent straight from it.
+//   - An earlier version is a topology that an update has replaced. A leftover is a tuple that it has buffered, and that fits no input of
+//     the current version.
+//   - A tick is the interval of 100 ms at which the Border checks its timers.
+//
 // # Crashes
 //
 // If the sending gateway crashes before step 3, the anchors were not acked and the spout replays the tuple, which may
@@ -39,6 +56,13 @@
 //
 // The batches that lead to an event-time window carry the time at which they entered their gateway (stamps.go). The receiving
 // gateway delivers them in that order, and waits for a site that is delayed (merge.go, ordering.go).
+//
+//   - A stamp is that time. A clock is the current time that a sender sends on an idle channel, to promise that no earlier stamp follows.
+//   - A merge orders the channels that lead to a connected set of windows, and each of these channels is a source. A source is awaited
+//     if the merge waits for its stamps or clocks.
+//   - A batch is staged from its arrival until its merge passes it on to the lanes.
+//   - A merge is paced if it has bolts in front of a window. It then delivers a backlog at a limited speed, so that they keep its order.
+//   - A detour leads a local component's tuples through the gateway, by way of stand-in tasks, so that the merge orders them too.
 //
 // # Overload and slides
 //

@@ -30,24 +30,24 @@ import (
 type earlierVersion struct {
 	*Border
 	wiring  multisite.Wiring
-	hops    map[[3]uint64]*hop // by the task, the source and the stream of an old tuple; nil if it fits no input
+	hops    map[[3]uint64]*hop // cached translations by an old tuple's task, source task and stream; nil for a leftover
 	decoder kryo.Decoder
 	// leftovers is the buffer for the tuples that fit no input of the current version. It is nil until the first leftover.
 	leftovers *buffer
 
-	// Border.queuesMu guards the two fields below. drained is set once the buffers have been read, and kept is the size of leftovers in
-	// bytes.
+	// drained is set once the version's buffers have been read, and kept is the size of its leftovers in bytes. Both go into
+	// multisite.Flow.Earlier, and Border.queuesMu guards them.
 	drained bool
 	kept    int64
 }
 
-// hop is the translation of an earlier version's task, source and stream: the edge and the task ids that a tuple gets in the current
-// version. With regroup, the tuple's keys choose its task.
+// hop says how to translate the tuples that an earlier version buffered for one task, source task and stream. It has their edge and task
+// ids in the current version. With regroup, each tuple's key fields choose its task instead.
 type hop struct {
 	edge         multisite.Edge
 	task, source uint64
 	regroup      bool
-	// regions has the regions of the tuple's bolt in the earlier version.
+	// regions has the regions that the receiving bolt had in the earlier version, to which an old tuple's region number refers.
 	regions []string
 }
 
@@ -74,8 +74,8 @@ func (v *earlierVersion) leftoversName() string {
 	return filepath.Join(v.wiring.ID, fmt.Sprintf("leftovers-%08x", crc32.ChecksumIEEE([]byte(v.cfg.Span.ID))), "all")
 }
 
-// takeOverEarlier drains the buffers of all earlier versions. A buffer that cannot be read stays on the disk, and does not stop the current
-// version.
+// takeOverEarlier moves the tuples that earlier versions have buffered into the current version's channels. A buffer that cannot be read
+// stays on the disk, and does not stop the current version.
 func (b *Border) takeOverEarlier(ctx context.Context) error {
 	for _, v := range b.earlier {
 		err := v.drainAll(ctx)
@@ -89,7 +89,7 @@ func (b *Border) takeOverEarlier(ctx context.Context) error {
 		b.queuesMu.Lock()
 		v.drained = err == nil
 		if err != nil {
-			v.kept++ // The unread buffer is reported like a leftover.
+			v.kept++ // Count the unreadable buffer as a leftover, so that it is reported.
 		}
 		b.queuesMu.Unlock()
 	}
@@ -119,7 +119,7 @@ func (v *earlierVersion) drainAll(ctx context.Context) error {
 		}
 		return fs.SkipDir
 	})
-	_ = os.Remove(dir) // This succeeds only after the last buffer.
+	_ = os.Remove(dir) // The earlier version's directory is removed only if no buffer is left in it.
 	return err
 }
 
@@ -167,8 +167,8 @@ func (v *earlierVersion) keep(ctx context.Context, batches [][]byte) error {
 	return v.leftovers.mirror.Await(ctx)
 }
 
-// translating returns a function that keeps the leftovers of old batches, and passes the other tuples to take. If v is nil, the batches
-// belong to the current version, and take is returned unchanged.
+// translating wraps take for the batches of an earlier version. The result gives their tuples the current task and stream ids before take
+// gets them, and stores the leftovers. If v is nil, the batches belong to the current version, and take is returned unchanged.
 func (v *earlierVersion) translating(take takeFunc) takeFunc {
 	if v == nil {
 		return take
@@ -210,9 +210,9 @@ func (v *earlierVersion) translateBatch(batch []byte) (fitting, leftovers []byte
 	return withStamp(at, fitting), leftovers, nil
 }
 
-// translate returns an old tuple with the task and stream ids of the current version. It decodes the values only if the tuple is regrouped
-// by its keys or the Kryo settings have changed, and a value of the user's own class then makes the tuple a leftover. The task is 0 if
-// nothing needs the tuple any more.
+// translate returns an earlier version's tuple with the task and stream ids of the current version. fits is false for a leftover, and the
+// task is 0 for a broadcast's copy that no region needs any more. The values are decoded only if the tuple's keys must choose a new task or
+// the Kryo settings have changed, and a value of the user's own class then makes the tuple a leftover.
 func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	key := [3]uint64{old.task, old.source, old.stream}
 	h, known := v.hops[key]
@@ -240,7 +240,7 @@ func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 		}
 	}
 	if h.regroup {
-		next.task = uint64(h.edge.To.First) // A grouping without keys is the global one.
+		next.task = uint64(h.edge.To.First) // A fields grouping without fields is the global grouping, which uses the first task.
 		if len(keys) > 0 {
 			next.task += uint64(javahash.Index(keys, h.edge.To.Tasks()))
 		}
@@ -249,8 +249,8 @@ func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	return next, err == nil
 }
 
-// findHop returns the translation for an old tuple's task, source and stream. It returns nil if no edge of the current version continues
-// the tuple's edge, or if this site may not send the tuples of its source.
+// findHop returns the current task ids and stream for a tuple of an earlier version. It returns nil if the current version has no matching
+// input, or if this site has never run a task of the emitting component.
 func (v *earlierVersion) findHop(old wireTuple) *hop {
 	i := slices.IndexFunc(v.wiring.Edges, func(e multisite.Edge) bool {
 		return e.To.Has(old.task) && e.From.Has(old.source) && e.StreamID == old.stream

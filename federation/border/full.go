@@ -29,14 +29,16 @@ const maxDirect = window / 4
 
 func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// unbuffered describes a channel whose buffer could not be created. Border.queuesMu guards it.
+// unbuffered describes a channel whose buffer could not be created on a full disk, so that its tuples are dropped. Border.queuesMu guards
+// it.
 type unbuffered struct {
-	err     error // nil when another attempt is allowed
+	err     error // why the buffer could not be created; nil once another attempt is allowed
 	since   time.Time
 	dropped int64
 }
 
-// noBuffer records that a channel has no buffer, and applies back-pressure for diskBackoff. The caller holds queuesMu.
+// noBuffer records that the disk is too full to create a channel's buffer, and applies back-pressure for the duration diskBackoff. The
+// caller holds queuesMu.
 func (b *Border) noBuffer(ch channel, err error) {
 	h := b.unbuffered[ch]
 	h.err, h.since = err, time.Now()
@@ -48,7 +50,7 @@ func (b *Border) noBuffer(ch channel, err error) {
 // drop counts a tuple that is dropped, without an ack, because its channel has no buffer. The worker's connection stays
 // open, because it also carries the ackers' answers, which free space.
 func (b *Border) drop(c *wireTuple) {
-	ch, _ := b.tasks.channelOf(c, b.cfg.Site) // sort has already checked the tuple.
+	ch, _ := b.tasks.channelOf(c, b.cfg.Site) // sorter.sort has already found the tuple's channel, so this cannot fail.
 	b.queuesMu.Lock()
 	defer b.queuesMu.Unlock()
 	h := b.unbuffered[ch]
@@ -56,8 +58,8 @@ func (b *Border) drop(c *wireTuple) {
 	b.unbuffered[ch] = h
 }
 
-// retryBuffers ends the back-pressure of the channels whose diskBackoff has passed. Their next tuple tries to create the
-// buffer again.
+// retryBuffers ends the back-pressure of the channels whose buffer could not be created, once the duration diskBackoff has passed. Their
+// next tuple tries to create the buffer again.
 func (b *Border) retryBuffers() {
 	b.queuesMu.Lock()
 	defer b.queuesMu.Unlock()
@@ -73,7 +75,7 @@ func (b *Border) retryBuffers() {
 type stranded struct {
 	dir     string
 	bytes   int64
-	version *earlierVersion // nil for the current version
+	version *earlierVersion // the earlier version that wrote the buffer, or nil for the current version
 }
 
 // addFullDisk adds to a flow the effects of a full disk that no outbound queue counts: the channels without a buffer, and the stranded
@@ -98,7 +100,8 @@ func (b *Border) addFullDisk(f *multisite.Flow) {
 	}
 }
 
-// drainStranded drains the stranded buffers one at a time. New tuples flow meanwhile, and may overtake the stranded ones.
+// drainStranded sends the tuples of the stranded buffers and deletes these buffers, one at a time. New tuples flow meanwhile, and may
+// overtake the stranded ones.
 func (b *Border) drainStranded(ctx context.Context) error {
 	for {
 		b.queuesMu.Lock()
@@ -108,7 +111,7 @@ func (b *Border) drainStranded(ctx context.Context) error {
 			return nil
 		}
 		_, err := b.drain(ctx, left[0].dir, maxDirect, left[0].version.translating(b.sendBatchesDirect))
-		if noRoom(err) && clock.Wait(ctx, diskBackoff) == nil { // Leftovers need space, which the other buffers may free.
+		if noRoom(err) && clock.Wait(ctx, diskBackoff) == nil { // Storing leftovers needs disk space, so retry while the other buffers free some.
 			continue
 		}
 		if err != nil {
@@ -120,8 +123,8 @@ func (b *Border) drainStranded(ctx context.Context) error {
 	}
 }
 
-// sendBatchesDirect sends batches from memory, without using disk space. It returns only when their bolts have processed
-// them, so the old buffer keeps them until then.
+// sendBatchesDirect sends the batches of a stranded buffer from memory, without using disk space. It returns only when their bolts have
+// processed them, so the stranded buffer keeps them until then.
 func (b *Border) sendBatchesDirect(ctx context.Context, batches []journal.Record) (done int, _ error) {
 	wires := map[channel][]byte{}
 	for _, batch := range batches {
@@ -157,7 +160,8 @@ func (b *Border) sendBatchesDirect(ctx context.Context, batches []journal.Record
 	return len(batches), nil
 }
 
-// sendDirect sends the part of wire that the receiver lacks, and waits until the receiver has released all of it.
+// sendDirect sends wire, a stranded buffer's encoded batches for one channel, from the position that the receiver asks for. It waits until
+// the receiver has released all of them.
 func (b *Border) sendDirect(ctx context.Context, hello Hello, wire []byte) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -174,6 +178,6 @@ func (b *Border) sendDirect(ctx context.Context, hello Hello, wire []byte) error
 		_, err = io.ReadFull(conn, raw)
 	}
 	cancel()
-	_ = writer.Wait() // The reads above have seen the same error.
+	_ = writer.Wait() // A failed write also fails the reads of the stream, whose error is returned.
 	return err
 }

@@ -30,8 +30,8 @@ const (
 	MaxHandOver = handOverRun + maxBatch
 )
 
-// HandOver passes the batches in the buffers of one topology to give, and deletes them once give has succeeded. dir is the
-// Config.Dir of a Border that is not running.
+// HandOver empties the buffers of one topology on a formerly active gateway. It passes their batches to give, which sends them to the
+// active gateway, and deletes them once give has succeeded. dir is the Config.Dir of a Border that is not running.
 func HandOver(ctx context.Context, dir string, log *zap.Logger, give func(batches [][]byte) error) error {
 	if err := os.RemoveAll(filepath.Join(dir, trashDir)); err != nil {
 		return err
@@ -56,15 +56,16 @@ func HandOver(ctx context.Context, dir string, log *zap.Logger, give func(batche
 		}
 		return fs.SkipDir
 	})
-	_ = os.Remove(dir) // This succeeds only after the last buffer.
+	_ = os.Remove(dir) // The topology's directory is removed only if no buffer is left in it.
 	return err
 }
 
-// Buffers lists the buffers in root, which holds the Config.Dir of each topology, by the names that their mirrors have. It opens none.
+// Buffers lists the paths of all buffers relative to root, which holds the Config.Dir of each topology. The paths also name the buffers'
+// mirrors. It opens no buffer.
 func Buffers(root string) (names []string, _ error) {
 	err := fs.WalkDir(os.DirFS(root), ".", func(path string, entry fs.DirEntry, err error) error {
 		switch {
-		case path != "." && errors.Is(err, fs.ErrNotExist): // It has just been deleted.
+		case path != "." && errors.Is(err, fs.ErrNotExist): // The directory was deleted during the walk.
 			return nil
 		case err != nil || !entry.IsDir():
 			return err
@@ -80,21 +81,22 @@ func Buffers(root string) (names []string, _ error) {
 	return names, err
 }
 
-// adoption is a request of Adopt, which serveAdoptions carries out and answers on done.
+// adoption asks the running Border to add the batches that a formerly active gateway has handed over to its buffers. The result is sent on
+// done.
 type adoption struct {
 	batches []journal.Record
-	version *earlierVersion // nil for the current version
+	version *earlierVersion // the earlier version that buffered the batches, or nil for the current version
 	done    chan error
 }
 
-// Adopt adds the batches of another gateway's HandOver to this Border's buffers, and returns when they are durable. It needs
-// Config.Adopts.
+// Adopt adds batches that a formerly active gateway of this site has handed over (HandOver) to this Border's buffers, and returns when they
+// are durable. It needs Config.Adopts.
 func (b *Border) Adopt(ctx context.Context, batches [][]byte) error {
 	return b.AdoptFrom(ctx, b.cfg.Span.ID, batches)
 }
 
-// AdoptFrom is like Adopt for batches that were buffered under the topology id id. The id must name the current version, or an earlier
-// version in the record's Succession.
+// AdoptFrom adds batches that a formerly active gateway has buffered under the topology id id to this Border's buffers, and returns when
+// they are durable. The id must name the current version, or an earlier version in the record's Succession.
 func (b *Border) AdoptFrom(ctx context.Context, id string, batches [][]byte) error {
 	a := adoption{version: b.earlierWithID(id), done: make(chan error, 1)}
 	if a.version == nil && id != b.cfg.Span.ID {
@@ -116,7 +118,8 @@ func (b *Border) AdoptFrom(ctx context.Context, id string, batches [][]byte) err
 	}
 }
 
-// serveAdoptions carries out the calls of Adopt until ctx ends, which must be Run's context.
+// serveAdoptions adds the batches that formerly active gateways hand over (Adopt) to the buffers. It runs until ctx ends, which must be
+// Run's context.
 func (b *Border) serveAdoptions(ctx context.Context) {
 	for {
 		select {

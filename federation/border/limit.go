@@ -22,17 +22,20 @@ const (
 )
 
 const (
-	// growEvery is the least time between two steps of growth. Storm's workers report their queues at this interval.
+	// growEvery is the least time between two periodic increases of a lane's limit. Storm's workers report the fill of their queues at this
+	// interval.
 	growEvery = 5 * time.Second
-	// ackGap is the time without an ack after which a bolt is taken to wait for more tuples.
+	// ackGap is the time without an ack after which a bolt is assumed to need more tuples before it acks, as a window does. Its lane's
+	// limit then grows faster.
 	ackGap = 4 * time.Second
-	// firstTuples is the number of a lane's first tuples that are watched. While any of them is not done, the bolt may need more tuples
-	// before it acks, so the limit may grow without regard to the earlier acks.
+	// firstTuples is the number of a lane's first tuples that show whether its bolt has begun to ack. While any of them is not done, the
+	// bolt may need more tuples before it acks, so the limit may grow beyond what its rate of acks justifies.
 	firstTuples = 20
 	// maxSetbacks bounds how often the pause of a limit's growth doubles. A setback is a sign that the limit has grown too far, such as
 	// many timeouts.
 	maxSetbacks = 8
-	// forgetAfter is the number of message timeouts for which a limit must have held nothing back before its setbacks are forgotten.
+	// forgetAfter is the number of message timeouts for which a limit must have held no tuple back before its setbacks are forgotten, so
+	// that it may grow at once.
 	forgetAfter = 10
 )
 
@@ -42,26 +45,27 @@ type limit struct {
 	fixed   bool
 	timeout time.Duration
 
-	// firstTaken counts the lane's deliveries up to firstTuples, and firstOpen counts how many of these first tuples are not done.
+	// firstTaken counts the lane's deliveries up to firstTuples, and firstOpen counts how many of these tuples are not done. While any is
+	// open, the bolt may be waiting for more tuples, and the limit may grow quickly.
 	firstTaken, firstOpen int
 
 	reachedAt time.Duration // when the limit last held a tuple back
-	grownAt   time.Duration // when the limit last grew, or began to hold tuples back
+	grownAt   time.Duration // when the limit last grew or began to hold tuples back; it grows again only growEvery later
 
 	ackedAt       time.Duration
 	timedOutAt    time.Duration
-	periodAcks    int  // the acks in time during the period of ackedAt, which is as long as the timeout
-	lastAcks      int  // the acks in time during the previous period with acks
-	maxPeriodAcks int  // the highest value of periodAcks
-	holdsTuples   bool // the bolt has acked a tuple in time that it had kept through an ackGap without acks
+	periodAcks    int  // the timely acks in the latest period with acks; a period lasts one message timeout
+	lastAcks      int  // the timely acks in the period with acks before the latest; they bound the limit's growth
+	maxPeriodAcks int  // the most timely acks within one message timeout; it bounds the limit of a bolt that stops acking
+	holdsTuples   bool // the bolt has kept a tuple for seconds without any ack and then acked it in time, as a window does
 
-	peak       int // the highest value of tuples that a step of growth has set since the last setback
+	peak       int // the highest limit that growth has set since the last setback; falling to half of it is a setback
 	setbacks   int
-	resumesAt  time.Duration // the end of the last pause of the growth
-	isQueueing bool          // the workers report queues that do not become empty
+	resumesAt  time.Duration // when the limit may grow again after a setback
+	isQueueing bool          // the workers' queues do not become empty, so a slow ack lowers the limit
 }
 
-// newLimit returns a limit that adapts, unless fixed is positive.
+// newLimit returns a lane's limit on pending tuples. It is constant if fixed is positive, and otherwise adapts to the bolt.
 func newLimit(timeout time.Duration, fixed int) limit {
 	timeout = max(timeout, time.Second)
 	if fixed > 0 {
@@ -82,7 +86,8 @@ func (l *limit) set(tuples int) {
 	}
 }
 
-// takeFirst reports whether a tuple that is being delivered is among the lane's firstTuples, and counts the tuple if so.
+// takeFirst counts a delivery, and reports whether it is one of the lane's first few (firstTuples), whose acks show that the bolt has got
+// enough tuples to work.
 func (l *limit) takeFirst() bool {
 	if l.firstTaken == firstTuples {
 		return false
@@ -92,21 +97,22 @@ func (l *limit) takeFirst() bool {
 	return true
 }
 
-// reached notes that the limit holds a tuple back.
+// reached notes that the limit holds a tuple back, which is a condition for its growth. After a long time below the limit, it also forgets
+// the setbacks.
 func (l *limit) reached(now time.Duration) {
 	idle := now - l.reachedAt
 	if idle > forgetAfter*l.timeout {
 		l.setbacks = 0
 		l.resumesAt = min(l.resumesAt, now)
 	}
-	if idle > growEvery { // Earlier reports of empty queues say nothing about these tuples.
+	if idle > growEvery { // The limit has just begun to hold tuples back, so it may grow only after new reports of empty queues.
 		l.grownAt = now
 	}
 	l.reachedAt = now
 }
 
-// acked adapts the limit to an ack. took is the time from the tuple's delivery to the ack. backlog reports whether the lane has queued
-// tuples.
+// acked adapts the limit to a timely ack. A quick ack raises it by one if backlog is set, which means that tuples wait in the lane. A slow
+// ack lowers it by one while the workers' queues do not become empty. took is the time from the tuple's delivery to the ack.
 func (l *limit) acked(now, took time.Duration, backlog bool) {
 	if now/l.timeout != l.ackedAt/l.timeout {
 		l.lastAcks = l.periodAcks
@@ -117,27 +123,27 @@ func (l *limit) acked(now, took time.Duration, backlog bool) {
 	l.periodAcks++
 	l.maxPeriodAcks = max(l.maxPeriodAcks, l.periodAcks)
 	switch {
-	case took < l.timeout/3 && backlog: // This doubles the limit in each round trip, and a third leaves room for the last doubling.
+	case took < l.timeout/3 && backlog: // One more for each ack doubles the limit per round trip; a third of the timeout leaves room for that.
 		l.set(l.tuples + 1)
 	case took > l.timeout/2 && l.isQueueing:
 		l.set(l.tuples - 1)
 	}
 }
 
-// ackedLate notes the ack of an earlier delivery of a tuple. Soon after a timeout, the late ack shows that tuples wait too long in some
-// queue.
+// ackedLate notes an ack that came after its tuple had been given up for another attempt. Soon after a timeout, it shows that tuples wait
+// too long in some queue, which is a setback for the limit.
 func (l *limit) ackedLate(now time.Duration) {
 	if l.timedOutAt > 0 && now-l.timedOutAt < l.timeout {
 		l.setBack(now)
 	}
 }
 
-// timedOut lowers the limit after a tuple's timeout. It also pauses the growth if the bolt has stopped acking, or the limit has fallen to
-// half of its peak.
+// timedOut lowers the limit by one after a tuple's timeout. It also counts a setback if the bolt has stopped acking, or the limit has
+// fallen to half of the size to which it had grown.
 func (l *limit) timedOut(now time.Duration) {
 	l.timedOutAt = now
 	l.set(l.tuples - 1)
-	isRecent := now-l.timeout >= l.resumesAt // An earlier tuple may have waited for the very growth that has now resumed.
+	isRecent := now-l.timeout >= l.resumesAt // A tuple from before the end of a setback's pause may have timed out because of that pause.
 	isStuck := now-l.ackedAt >= l.timeout
 	hasCollapsed := isStuck || l.tuples <= l.peak/2
 	if isRecent && hasCollapsed {
@@ -155,16 +161,18 @@ func (l *limit) setBack(now time.Duration) {
 	l.setbacks = min(l.setbacks+1, maxSetbacks)
 }
 
-// mayGrow reports whether the limit holds tuples back and is due to grow. The caller must also check that the workers' queues have been
-// empty since grownAt.
+// mayGrow reports whether the limit holds tuples back and is due for its periodic increase. The caller must also check that the workers'
+// queues have been empty since the last increase (grownAt).
 func (l *limit) mayGrow(now time.Duration) bool {
 	isReached := now-l.reachedAt <= 2*tick
 	return !l.fixed && isReached && now-l.grownAt >= growEvery && now >= l.resumesAt
 }
 
-// grow raises the limit by up to an eighth, or to sizeForWaitingBolt if that is more and the bolt has not acked for an ackGap.
+// grow is the limit's periodic increase, by up to an eighth. If the bolt has stopped acking and so seems to wait for more tuples, the limit
+// grows up to fourfold.
 func (l *limit) grow(now time.Duration) {
-	// By Little's law, more tuples than are acked within a timeout would not leave a hidden queue in time.
+	// The bolt may queue tuples internally, which its worker does not report. They would time out there if the limit exceeded the acks per
+	// message timeout (Little's law), so the growth stops a little below that number.
 	drained := max(l.lastAcks, l.periodAcks) * 7 / 8
 	next := max(l.tuples, min(l.tuples+max(l.tuples/8, 1), drained))
 	if now-l.ackedAt >= ackGap {
@@ -175,14 +183,15 @@ func (l *limit) grow(now time.Duration) {
 	l.peak = max(l.peak, l.tuples)
 }
 
-// sizeForWaitingBolt returns the limit for a bolt that seems to wait for more tuples. A bolt that has worked before may instead be stuck, as a sink is
-// during an outage, and must not get many more tuples than it has ever completed within a timeout.
+// sizeForWaitingBolt returns the limit, normally four times the current one, for a bolt that has stopped acking and seems to wait for more
+// tuples. A bolt that has worked before may instead be stuck, as a sink is during an outage, and must not get many more tuples than it has
+// ever completed within a timeout.
 func (l *limit) sizeForWaitingBolt() int {
 	next := max(4*l.tuples, initialPending)
 	switch {
-	case l.firstOpen > 0: // The acks so far may come from a filter in front of the bolt.
+	case l.firstOpen > 0: // Some of the lane's first tuples are still held, so any acks may come from a filter in front of a window.
 		return next
-	case l.holdsTuples: // The bolt's acks lag two steps of growth behind.
+	case l.holdsTuples: // A bolt that holds tuples, such as a window, acks them only two fourfold increases later.
 		return min(next, 16*l.maxPeriodAcks)
 	}
 	return min(next, 4*l.maxPeriodAcks)

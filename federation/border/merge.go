@@ -26,9 +26,10 @@ const (
 	maxSpeed  = 15
 	maxBurst  = 2 * maxSpeed * tick
 	maxSpread = time.Second
-	// extendEvery is how much waiting time a merge accumulates before it extends the timeouts of its pending tuples.
+	// extendEvery is how long a merge must have waited for a source before it extends the timeouts of its pending tuples by that time.
 	extendEvery = 500 * time.Millisecond
-	// skewPeriod is the time over which a source's clock is compared with this gateway's clock.
+	// skewPeriod is the time over which a source's clocks are compared with this gateway's time for one estimate of the skew between the
+	// sites.
 	skewPeriod = 10 * time.Second
 )
 
@@ -39,47 +40,50 @@ type merge struct {
 	sources []*source
 	// waitLimit is how long a silent source is awaited, or 0 for no limit.
 	waitLimit time.Duration
-	// isPaced is set if tuples pass from one of the merge's bolts to another. maxSpeed then limits the speed of a replay.
+	// isPaced is set if tuples pass from one of the merge's bolts to another. A backlog is then delivered at a limited speed (maxSpeed),
+	// because these bolts would reorder it.
 	isPaced bool
-	// mayHaveFormerSenders is set after a slide or an update, when a site that no longer runs a sender may still have buffered tuples for
-	// the merge.
+	// mayHaveFormerSenders is set after a slide or an update, when a site that no longer runs a sending task may still have buffered tuples
+	// for the merge. The merge then waits for its sources to start even if it awaits only one.
 	mayHaveFormerSenders bool
-	// versionBegan is when a new version has started in this gateway. It is zero otherwise, and once the merge has started.
+	// versionBegan is when a new version of the topology started in this gateway, which tells its spouts' backlogs from older tuples. It is
+	// zero if the version has run here before, and once the backlogs are interleaved.
 	versionBegan stamp
 
-	lastStamp stamp         // of the last batch that was passed on
-	budget    time.Duration // how far the stamps may advance now, if isPaced
+	lastStamp stamp         // the stamp of the last batch that a paced merge has passed on
+	budget    time.Duration // the span of stamps that a paced merge may still pass on; each tick refills it
 	polledAt  time.Duration
-	frontier  stamp         // the stamp that all awaited sources had passed at polledAt
-	lost      time.Duration // the waiting time by which no timeout has been extended yet
-	renewedAt time.Duration // when the ackers were last told to keep the trees
-	renewals  []ref         // the tuples whose ackers have yet to get a timeout reset
+	frontier  stamp         // the stamp that the awaited sources had reached at the last tick; if it stalls, the merge waits
+	lost      time.Duration // time spent waiting or deactivated that has yet to be added to the pending tuples' timeouts
+	renewedAt time.Duration // when the ackers were last told to reset the timeouts of the merge's pending tuples
+	renewals  []ref         // the pending tuples whose ackers have yet to get a timeout reset, which keeps their trees
 }
 
 // source is one channel of a merge.
 type source struct {
 	channel
 	merge *merge
-	in    *receiver // nil until the channel's first stream
+	in    *receiver // the channel's receiver, or nil until its sender first connects
 	// isPlaced is set if the placement has a task that sends on the channel. Other channels only have tuples from before a slide or an
-	// update.
+	// update, so the merge does not wait for them.
 	isPlaced bool
-	// isClockless is set if the sending gateway sends no clock on the channel.
+	// isClockless is set if the sending gateway sends no clock on the channel, so that the merge must not wait for it.
 	isClockless bool
-	// started is set by the channel's first clock, or once its batches use half of the credit; see start.go.
+	// started is set once the channel's sending tasks are known to have started, which a new merge waits for (hasStarted).
 	started bool
 
-	staged  []*batch // the batches that have not been passed on
-	passed  stamp    // no later batch has an earlier stamp
+	staged  []*batch // the received batches that wait for their turn in the order of stamps
+	passed  stamp    // the latest stamp or clock received; the source will send no earlier stamp
 	heardAt time.Duration
-	// unstampedAt is when the last batch without a stamp arrived, or 0.
+	// unstampedAt is when the last batch without a stamp arrived, or 0. It serves to tell operators that the site's tuples are not ordered.
 	unstampedAt time.Duration
 	skew        skew
 }
 
-// skew estimates how far a source's clock is ahead. A clock arrives late but never early, so the greatest difference is the best estimate.
+// skew estimates how far a sending gateway's clock is ahead of the local one, for operators. A clock reading arrives late but never early,
+// so the greatest difference within a period is the best estimate.
 type skew struct {
-	ahead    time.Duration // the result of the last period
+	ahead    time.Duration // how far the sender's clock was ahead in the last measured period
 	greatest time.Duration
 	began    time.Duration
 	samples  int
@@ -95,7 +99,7 @@ func (k *skew) note(difference, now time.Duration) {
 	if now-k.began < skewPeriod {
 		return
 	}
-	if k.samples > int(skewPeriod/tick/2) { // With fewer samples, the channel had a backlog.
+	if k.samples > int(skewPeriod/tick/2) { // A period with few clock readings had a backlog, which delays them and spoils the estimate.
 		k.ahead = k.greatest
 	}
 	k.samples = 0
@@ -119,16 +123,17 @@ func (s *source) stage(b *batch, now time.Duration) {
 	s.staged = append(s.staged, b)
 }
 
-// restart forgets what a source has sent, because its gateway sends all unreleased batches again.
+// restart forgets a source's staged batches and latest stamp, because its gateway has reopened its buffer and sends all unreleased batches
+// again.
 func (s *source) restart() {
 	s.staged = nil
 	s.passed = 0
 }
 
-// isExpected reports whether the merge can expect a source's clock.
+// isExpected reports whether a source is supposed to send clocks: the placement has a task that sends on it, and its gateway supports them.
 func (s *source) isExpected() bool { return s.isPlaced && !s.isClockless }
 
-// isGivenUp reports whether a source has been silent for longer than the topology allows.
+// isGivenUp reports whether a source has been silent for gust.topology.border.wait.secs, so that its merge no longer waits for it.
 func (s *source) isGivenUp(now time.Duration) bool {
 	return s.merge.waitLimit > 0 && now-s.heardAt >= s.merge.waitLimit
 }
@@ -211,7 +216,7 @@ func (m *merge) oldestQueued(t *trees) stamp {
 	return oldest
 }
 
-// restoreOrder restores the order of stamps in a lane's queue, after tuples have been put at its front to be delivered again. first is the
+// restoreOrder sorts the front of a merged lane's queue by stamp, after tuples have been put there to be delivered again. first is the
 // number of these tuples.
 func restoreOrder(queue []ref, first int) {
 	byStamp := func(a, b ref) int { return cmp.Compare(a.batch.stamp, b.batch.stamp) }
@@ -223,7 +228,8 @@ func restoreOrder(queue []ref, first int) {
 	slices.SortStableFunc(queue[:end], byStamp)
 }
 
-// poll runs once a tick. It refills the pacing budget, and extends the timeouts by the time that the merge has waited.
+// poll runs once a tick. It lets a paced merge pass on further batches. It also extends the pending tuples' timeouts by the time for which
+// the merge has waited for a source or the topology has been inactive, when a window cannot ack them.
 func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	elapsed := now - m.polledAt
 	m.polledAt = now
@@ -240,13 +246,13 @@ func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	m.frontier = frontier
 	if isInactive {
 		m.lost += elapsed
-	} else if max(frontier, before) < math.MaxInt64 { // Otherwise the merge does not wait, or has just begun to.
+	} else if max(frontier, before) < math.MaxInt64 { // Count the time by which the awaited sources' stamps have stalled, if any source is awaited.
 		m.lost = max(m.lost+elapsed-max(frontier.sub(before), 0), 0)
 	}
 	if m.lost < extendEvery {
 		return
 	}
-	// An acker keeps a tree for at least two timeouts.
+	// An acker keeps a tree for at least two message timeouts, so a timeout reset after every half timeout is enough.
 	renews := now-m.renewedAt >= timeout/2 && len(m.renewals) == 0
 	if renews {
 		m.renewedAt = now
@@ -255,8 +261,8 @@ func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	m.lost = 0
 }
 
-// extend postpones the timeouts of the pending tuples. With renews, it also lists the tuples in renewals, so that their ackers are told to
-// keep their trees.
+// extend postpones the timeouts of the merge's pending tuples, which a window cannot ack while the merge waits. With renews, it also
+// schedules a timeout reset for each, so that the ackers keep their trees.
 func (m *merge) extend(by time.Duration, renews bool) {
 	for _, s := range m.sources {
 		if s.in == nil {

@@ -41,8 +41,8 @@ func checkBufferName(name string) error {
 	return nil
 }
 
-// installBuffer renames a mirror to the buffer of its channel. A buffer that is left there from this gateway's earlier term as the active
-// gateway moves to a directory with another routing version, and is re-routed like a buffer of an earlier placement.
+// installBuffer turns the mirror in dir into the buffer with the given name, when a standby gateway becomes active. A buffer that is left
+// there from this gateway's last active period gets a made-up routing version, so that its tuples are re-routed.
 func installBuffer(root, dir, name string) error {
 	path := filepath.Join(root, name)
 	if _, err := os.Lstat(path); err == nil {
@@ -67,7 +67,7 @@ func moveBuffer(root, from, to string) error {
 	return errors.Join(regularfile.SyncDir(version), regularfile.SyncDir(filepath.Dir(from)))
 }
 
-// startMirror begins to mirror a buffer that has just been opened in dir. set may be nil.
+// startMirror begins to copy a buffer that has just been opened in dir to the standby gateways in set, which may be nil.
 func (b *buffer) startMirror(set *mirror.Set, name, dir string) (err error) {
 	b.mirror, err = set.AddLog(mirror.Log{
 		Kind: MirrorKind, Name: name, Dir: dir, Journal: b.journal, FileSize: bufferFile,
@@ -77,8 +77,8 @@ func (b *buffer) startMirror(set *mirror.Set, name, dir string) (err error) {
 	return err
 }
 
-// SkipTaken releases the batches that the active gateway has taken over from its mirrors, so that HandOver does not repeat them. dir
-// is the Config.Dir of a Border that is not running.
+// SkipTaken runs on a formerly active gateway, and releases the batches that its successor already has from its mirrors, so that HandOver
+// does not repeat them. dir is the Config.Dir of a Border that is not running.
 func SkipTaken(ctx context.Context, dir string, taken []mirror.Taken, log *zap.Logger) error {
 	return fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || filepath.Dir(path) == "." || !entry.IsDir() {

@@ -11,21 +11,22 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 )
 
-// A window holds its tuples by design, so the lanes of a merge begin with higher limits than initialPending. A window only stores a tuple,
-// whereas a bolt in front of it may be slow.
+// These are the initial limits on pending tuples for the lanes of a merge, which are high because a window holds its tuples by design. A
+// paced merge begins lower: a window only stores a tuple, whereas a bolt in front of it may be slow.
 const (
 	initialWindowPending = 64 << 10
 	initialPacedPending  = 4 << 10
 )
 
-// ordering says which channels are delivered in order.
+// ordering has this site's merges, and says on which outgoing channels it must send stamps and clocks for the merges of any site.
 type ordering struct {
 	// merges has this site's merges, and mergeOf has the merge of each merged bolt, keyed by the bolt's first task.
 	merges  []*merge
 	mergeOf map[int32]*merge
-	// ordered has the bolts of all sites' merges, as channels without Shed.
+	// ordered has the channels that lead to a merge in any site, whose batches get stamps. Its keys have Shed set to 0.
 	ordered map[channel]bool
-	// awaited has the channels on which this site sends its clock, with the streams that each channel carries.
+	// awaited has the outgoing channels for which a merge waits, so that this site must send its clock on them. The values are the Storm
+	// streams that each channel carries.
 	awaited map[channel][]streamID
 }
 
@@ -39,7 +40,7 @@ func orderingOf(s multisite.Record, here string) *ordering {
 				o.merges = append(o.merges, m)
 			}
 			for _, id := range planned.Bolts {
-				c, _ := s.Plan.Component(id) // A merge has only the plan's components.
+				c, _ := s.Plan.Component(id) // A merge has only the plan's components, so the lookup cannot fail.
 				o.ordered[channel{site: site, Bolt: c.First}] = true
 				if site == here {
 					o.mergeOf[c.First] = m
@@ -53,8 +54,8 @@ func orderingOf(s multisite.Record, here string) *ordering {
 	return o
 }
 
-// await records this site's part in a hop into a merge, if the hop's tuples pass through gateways. The sending site must send its clock on
-// the hop's channel, and the receiving site must wait for that channel.
+// await sets up this site's end of an input of a merged bolt, if the input's tuples pass through gateways. The sending site must send its
+// clock on the input's channel, and the receiving site must wait for that channel.
 func (o *ordering) await(s multisite.Record, h multisite.Hop, here string) {
 	if !h.Crosses() && !s.HasDetour(h.Input) {
 		return
@@ -88,7 +89,7 @@ func (o *ordering) sourceOf(ch channel) *source {
 	return s
 }
 
-// raiseLimits gives the lanes of the merges their initial limits.
+// raiseLimits gives the lanes of the merges higher initial limits than other lanes, because a window holds many tuples before it acks any.
 func (o *ordering) raiseLimits(all []task, lanes []lane) {
 	for id, task := range all {
 		if m := o.mergeOf[task.first]; m != nil && m.isPaced {
@@ -99,7 +100,7 @@ func (o *ordering) raiseLimits(all []task, lanes []lane) {
 	}
 }
 
-// release lets each merge queue its next batches, and reports whether any did.
+// release lets each merge move the staged batches whose turn has come to the lanes, and reports whether any merge did.
 func (o *ordering) release(all *tasks, t *trees, now time.Duration) (released bool) {
 	for _, m := range o.merges {
 		released = m.release(all, t, now) || released
@@ -128,8 +129,8 @@ func (b *Border) findClockless() {
 	}
 }
 
-// renew sends the ackers a timeout reset for each pending tuple in a merge's renewals, as far as the ackers' workers accept messages. The
-// caller holds mu.
+// renew sends the timeout resets that a waiting merge has scheduled for its pending tuples, so that the ackers keep their trees. A reset
+// that an acker cannot take now stays scheduled. The caller holds mu.
 func (b *Border) renew(m *merge) {
 	m.renewals = slices.DeleteFunc(m.renewals, func(r ref) bool {
 		if r.delivery().stage != pending {

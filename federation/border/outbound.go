@@ -32,8 +32,8 @@ const (
 	maxAnchors = 4 << 20
 	// diskBackoff is how long back-pressure lasts after a batch had to be dropped, for example because the disk is full.
 	diskBackoff = 5 * time.Second
-	// headStart delays the fsync of a single tuple, so that the tuple is sent before the fsync occupies a core. Tuples that
-	// arrive in the meantime share that fsync.
+	// headStart delays the fsync of a small batch that is sent at once, so that the batch leaves before the fsync occupies a core. Tuples
+	// that arrive in the meantime share that fsync.
 	headStart = 250 * time.Microsecond
 )
 
@@ -41,13 +41,14 @@ const (
 type Hello struct {
 	channel
 	Topology string `json:"topology"`
-	// Placement is the version of the routes by which the sender has assigned its tuples to channels.
+	// Placement is the routing version by which the sender has assigned its tuples to channels. A receiver with another version refuses the
+	// stream.
 	Placement   string `json:"placement"`
 	Incarnation uint64 `json:"incarnation"`
-	// Base is the first position that the sender still has.
+	// Base is the sender's first unreleased position, at which a receiver starts if it does not know the buffer yet.
 	Base uint64 `json:"base"`
-	// Refetches says that the sender understands the messages of credit.go for credit and fetches, and Stamps that it also understands the
-	// messages for deliveries and requeues.
+	// Refetches says that the sender can send evicted batches again and takes extra credit. Stamps says that it also understands reports of
+	// deliveries and requests to requeue tuples. Older releases set neither.
 	Refetches bool `json:"refetches,omitempty"`
 	Stamps    bool `json:"stamps,omitempty"`
 	// Clocks says that the sender sends its clock while the channel is idle.
@@ -58,18 +59,18 @@ type Hello struct {
 type outboundQueue struct {
 	*Border
 	channel        channel
-	isOrdered      bool // its batches are stamped
+	isOrdered      bool // the channel leads to a merge, so its batches get stamps
 	buffer         *buffer
 	toSync, toSend signal
-	syncSoon       *lowlatency.Alarm      // raises toSync
+	syncSoon       *lowlatency.Alarm      // wakes syncAndAck after a short delay, so that a batch is sent before its fsync
 	sender         atomic.Pointer[sender] // nil while there is no stream to the receiver
 	unacked        atomic.Int64           // number of anchors that were accepted but not acked yet
 
 	mu      sync.Mutex // guards the fields below
-	anchors []anchor   // anchors of buffered batches, until syncAndAck collects them
+	anchors []anchor   // anchors of buffered batches, which syncAndAck acks after its next fsync
 	flow    multisite.Flow
 	shed    shedding
-	refused time.Time // when a batch was last dropped
+	refused time.Time // when a batch was last dropped, which causes back-pressure for diskBackoff
 
 	lastStamp   stamp
 	streamStats streamStats
@@ -112,9 +113,9 @@ func (q *outboundQueue) take(h *batchBuilder) {
 	q.updatePressure()
 }
 
-// updatePressure turns back-pressure on when the buffer exceeds its configured size, and off when it has fallen to three
-// quarters of that. A backlog of acks or a recently dropped batch also turns it on. cycles.go explains the headroom.
-// The caller holds mu.
+// updatePressure turns back-pressure on when the buffer exceeds its configured size, and off when it has fallen to three quarters of that.
+// A connected channel on a cycle of bolts may grow further (cycles.go), and a channel that sheds ignores its size. Too many unacked anchors
+// or a recently dropped batch also turn it on. The caller holds mu.
 func (q *outboundQueue) updatePressure() {
 	start, end := q.buffer.extent()
 	q.flow.Waiting = int64(end - start)
@@ -156,7 +157,7 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 			q.mu.Unlock()
 		}
 		q.mu.Lock()
-		// If an acker is unreachable, the anchors stay in the queue, where they cause back-pressure.
+		// Stop collecting while many anchors wait for an unreachable acker. The rest stay in q.anchors, where they cause back-pressure.
 		if len(durable) < maxAnchors/4 {
 			durable = append(durable, q.anchors...)
 			q.anchors = q.anchors[:0]
@@ -164,7 +165,7 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 		q.updatePressure()
 		q.mu.Unlock()
 		if err := q.buffer.sync(ctx); errors.Is(err, stateapi.ErrNoRoom) {
-			// The deferred batch does not fit on the disk. take drops further batches, and each tick tries again.
+			// The newest batch does not fit on the disk, so nothing is acked. Further batches are dropped, and each tick tries again.
 			continue
 		} else if err != nil {
 			return fmt.Errorf("upstream buffer for site %s: %w", q.channel.site, err)
@@ -181,8 +182,8 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 	}
 }
 
-// keepSending opens a stream to the receiver whenever there is none, and the buffer holds unreleased batches or the
-// receiver awaits the clock.
+// keepSending reconnects to the channel's receiver whenever the stream has ended, provided that the buffer holds unreleased batches or a
+// merge waits for this site's clock.
 func (q *outboundQueue) keepSending(ctx context.Context) {
 	for again := true; again; again = clock.Wait(ctx, retryPause) == nil {
 		start, end := q.buffer.extent()
@@ -257,8 +258,8 @@ func (b *Border) openStream(ctx context.Context, hello Hello) (net.Conn, uint64,
 	return b.cfg.Open(ctx, hello.site, hello)
 }
 
-// openHere is like Config.Open, but connects to this Border through a pipe. It serves buffered tuples whose task has slid
-// to this site.
+// openHere is like Config.Open, but connects to this Border through a pipe. It serves the tuples of detours, and buffered tuples whose task
+// has slid to this site.
 func (b *Border) openHere(ctx context.Context, from string, hello Hello) (net.Conn, uint64, error) {
 	near, far := net.Pipe()
 	begun, ended := make(chan uint64), make(chan error, 1)

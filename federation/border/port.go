@@ -38,8 +38,8 @@ func (b *Border) admitWorker(ctx context.Context, conn *workerConn) bool {
 	return true
 }
 
-// serveWorker reads a worker's tuples and reports back-pressure to it, until the connection ends or is detached. It calls
-// known after the first tuple.
+// serveWorker reads a worker's tuples and reports back-pressure to it, until the connection ends or is handed to the next Border. It calls
+// known after the first tuple, so that the connection no longer counts as idle.
 func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()) {
 	defer close(conn.served)
 	defer b.forgetSender(conn)
@@ -52,11 +52,11 @@ func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()
 		known()
 	}))
 	cancel()
-	_ = conn.Close() // This interrupts a blocked write.
+	_ = conn.Close() // Closing interrupts reportPressure if it is blocked in a write.
 	reporter.Wait()
 	if r.answered {
-		// This connection carried an acker's answers. A worker drops messages while its connection is down, so some answers
-		// may be lost.
+		// This connection carried an acker's answers. A worker drops messages while its connection is down, so some answers may be lost,
+		// and the pending tuples must be delivered again after a probe.
 		b.reprobe()
 	}
 	if ctx.Err() == nil && !conn.isDetached() && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
@@ -72,8 +72,8 @@ func write(conn net.Conn, b []byte) error {
 	return err
 }
 
-// workerReader collects the tuples and answers from one worker connection, so that locking and disk writes happen once for
-// each batch.
+// workerReader collects the outgoing tuples and the ackers' answers from one worker connection, so that locking and disk writes happen once
+// for each batch.
 type workerReader struct {
 	sorter
 	answers  []answer
@@ -82,7 +82,8 @@ type workerReader struct {
 	expander frame.Expander
 }
 
-// readAll reads frames until an error. It leaves the bytes of an incomplete frame in conn, for the next Border.
+// readAll reads a worker's frames and handles their tuples until an error. It leaves the bytes of an incomplete frame in conn, for the next
+// Border.
 func (r *workerReader) readAll(ctx context.Context, conn *workerConn, known func()) error {
 	in := frame.NewInput(conn, r.budget, ioTimeout)
 	defer in.Close()
@@ -161,7 +162,7 @@ func (t *tasks) appendAnchors(to []anchor, raw []byte, bolt int32) []anchor {
 	return to
 }
 
-// flush passes the collected batches to their outbound queues, and applies the collected answers.
+// flush passes the tuples that were read from the worker to their outbound queues, and applies the ackers' answers that came with them.
 func (r *workerReader) flush() {
 	for _, h := range r.builders {
 		if h.tuples > 0 {

@@ -20,16 +20,16 @@ import (
 // bolts could deadlock.
 const pauseEvery = 20
 
-// statusEvery is the interval at which a status is repeated. The repetition is needed because the status that Retire sent over another
-// connection may reach the worker after this connection's first status.
+// statusEvery is the interval at which the back-pressure status is sent to a worker again. After a slide, the previous Border's last status
+// may arrive late over another connection, and would otherwise leave tasks blocked.
 const statusEvery = 2 * time.Second
 
-// pressure tracks which channels are full.
+// pressure tracks which channels are full, so that the local workers can be told to stop sending to their tasks.
 type pressure struct {
 	mu      sync.Mutex      // guards the fields below; no other lock is taken while it is held
 	full    map[channel]int // number of full channels, by site and bolt
 	paused  bool
-	changed chan struct{} // closed and replaced at each change
+	changed chan struct{} // closed and replaced at each change, which makes the workers get a new status
 }
 
 func (p *pressure) announce() {
@@ -62,7 +62,8 @@ func (p *pressure) pause(on bool) {
 	p.paused = on
 }
 
-// status returns the back-pressure status of the tasks behind a site's port. It is valid until changed is closed.
+// status returns which tasks are under back-pressure and which are free, among the tasks that workers reach through the gateway's port for
+// a site. The result is valid until changed is closed.
 func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.Status, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,10 +93,10 @@ func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.S
 	return s, p.changed
 }
 
-// reportPressure sends the status at once, after each change and every statusEvery. It sends no load metrics. Workers then
-// assume the highest load, and shuffle to local tasks for as long as they can.
+// reportPressure sends a worker the back-pressure status at once, after each change and periodically. It sends no load metrics. Workers
+// then assume the highest load, and shuffle to local tasks for as long as they can.
 func (b *Border) reportPressure(ctx context.Context, conn net.Conn, site string) {
-	// A worker that no longer gets the status must not continue to send.
+	// Close the connection on return, because a worker that no longer learns of back-pressure must not continue to send.
 	defer func() { _ = conn.Close() }()
 	for id := int64(1); ; id++ {
 		status, changed := b.pressure.status(b.tasks, b.cfg.Span.Ports, site)

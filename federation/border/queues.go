@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps what the local workers report about their executors' queues, for limit.go. It performs no I/O.
+// This file keeps what the local workers report about their executors' queues. A lane's limit grows periodically only while these queues
+// become empty (limit.go). It performs no I/O.
 
 package border
 
@@ -11,10 +12,12 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 )
 
-// queueReports has the reports on the queue of each executor, under the id of the executor's first task. Border.mu guards it.
+// queueReports has the workers' reports on the queue of each executor, which decide whether a lane's limit may grow. They are keyed by the
+// executor's first task. Border.mu guards it.
 type queueReports struct {
 	byTask map[int32]queueReport
-	// firsts has the first task of each task's component, and downstream the components that can get the tuples of that component.
+	// firsts maps a task id to the first task of its component, and downstream maps that first task to the bolts that the component's
+	// tuples can reach. Together they find all queues that a lane's tuples pass.
 	firsts     []int32
 	downstream map[int32][]multisite.Component
 }
@@ -33,7 +36,7 @@ func newQueueReports(s multisite.Record) *queueReports {
 	return q
 }
 
-// note stores a worker's report, which has the fill of each queue from 0 to 1.
+// note stores a worker's report, which has the fill of each executor's queue from 0 to 1.
 func (q *queueReports) note(fill map[int32]float64, now time.Duration) {
 	for task, share := range fill {
 		if task <= 0 || int(task) >= len(q.firsts) { // Storm also reports on its system executor.
@@ -48,8 +51,8 @@ func (q *queueReports) note(fill map[int32]float64, now time.Duration) {
 	}
 }
 
-// emptySince returns the latest time since which every queue that a task's tuples pass has been empty once. A queue counts as empty
-// without recent reports, which a topology can turn off.
+// emptySince returns the latest time since which the queues of a task and of all bolts downstream have each been empty once. A recent time
+// shows that the task can take more tuples. A queue counts as empty without recent reports, which a topology can turn off.
 func (q *queueReports) emptySince(task int32, now time.Duration) time.Duration {
 	since := now
 	include := func(executor int32) (reported bool) {

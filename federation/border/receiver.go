@@ -32,25 +32,25 @@ type receiver struct {
 	bytes                      int
 	tuples, repeats, abandoned int64
 
-	source      *source // nil unless the channel is merged
-	takesStamps bool    // the sender has set Hello.Stamps
-	delivered   uint64  // all tuples before this position had been delivered once at the last tick
+	source      *source // the channel's place in its merge, or nil if it leads to no event-time window
+	takesStamps bool    // the sender understands reports of deliveries and requests to requeue tuples (Hello.Stamps)
+	delivered   uint64  // all tuples before this position have been delivered once; the sender is told for its statistics
 
 	// requeue.go uses these fields to move failing tuples to the end of the channel.
-	completed int // the size of the batches that are complete and not released
+	completed int // bytes of the processed batches whose release waits for an earlier batch
 	requeues  requeues
 
 	// credit.go uses these fields to evict batches and to fetch them again.
-	refetches bool   // the sender can send a batch again
-	records   int    // the memory of the batches' delivery records
-	refetched int    // the size of the batches that are requested or refetched
-	evictedTo uint64 // the end of the newest batch that has been evicted
-	wants     bool   // an evicted batch may have to be requested
-	demanded  *batch // the last batch for which a lane has waited, until the sender has answered its fetch
+	refetches bool   // the sender can send a batch again, without which none may be evicted
+	records   int    // bytes that tracking the unreleased batches takes; maxRecords bounds it
+	refetched int    // bytes of the evicted batches that are being fetched or are in memory again
+	evictedTo uint64 // end of the newest evicted batch; the sender gets extra credit until that is released
+	wants     bool   // some evicted batch may be needed again, and has not been requested from the sender yet
+	demanded  *batch // the evicted batch that is fetched first because a lane waits for it, until it arrives
 
-	connected bool     // stream has not ended
+	connected bool     // the current stream from the sender is still open
 	stream    net.Conn // the current stream; batches from any other are refused
-	toReport  signal   // wakes reportReleases for that stream
+	toReport  signal   // wakes the goroutine that sends releases and other messages on the current stream
 }
 
 // advance releases the completed batches at the front. A release covers everything before its position, so a completed
@@ -67,7 +67,8 @@ func (in *receiver) advance() {
 	}
 }
 
-// noteDelivered runs once a tick, and advances receiver.delivered past the batches whose tuples have all been delivered once.
+// noteDelivered runs once a tick, and advances receiver.delivered past the batches whose tuples have all been delivered once. The sender is
+// told, so that it can report the age of its backlog.
 func (in *receiver) noteDelivered() {
 	position := max(in.delivered, in.released)
 	for _, b := range in.batches[in.indexOf(position):] {
@@ -144,8 +145,8 @@ func (b *Border) disconnect(in *receiver, conn net.Conn) {
 // errSuperseded ends a stream that was replaced by a later stream, or whose Border has ended.
 var errSuperseded = errors.New("the stream was superseded")
 
-// reportReleases sends the released position and the other messages of credit.go, at once and after each change. The first report gives
-// the sender its credit.
+// reportReleases sends a channel's sender the released position, further credit and the receiver's requests, at once and after each change.
+// The sender sends no batch before the first report.
 func (b *Border) reportReleases(ctx context.Context, in *receiver, conn net.Conn, toReport signal) error {
 	for messages := []byte(nil); ; {
 		b.mu.Lock()
@@ -170,7 +171,7 @@ func (b *Border) reportReleases(ctx context.Context, in *receiver, conn net.Conn
 	}
 }
 
-// takeBatches reads and admits batches until the stream fails.
+// takeBatches reads batches from a channel's stream, checks them and queues them for delivery, until the stream fails.
 func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 	input := frame.NewInput(conn, b.budgets[in.site], ioTimeout)
 	defer input.Close()
@@ -189,8 +190,8 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 			size:   costOf(body),
 		})
 	}
-	// takeSingle is the fast path. It admits a frame that holds exactly one batch, on the multiplexer's goroutine. If that
-	// fails, the loop below reads the same bytes and returns the error.
+	// takeSingle saves a goroutine switch. It takes a frame that holds exactly one batch, on the goroutine that reads the connection
+	// between the gateways. If that fails, the loop below reads the same bytes and returns the error.
 	takeSingle := func(piece []byte) bool {
 		return len(piece) >= batchHead &&
 			int64(binary.BigEndian.Uint32(piece[8:])) == int64(len(piece)-batchHead) &&
@@ -219,8 +220,8 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 	}
 }
 
-// index checks that every tuple of a batch belongs on the channel and may come from its site, and appends an entry for each
-// to tuples.
+// index checks that every tuple of a received batch belongs on the channel and may come from its site, and appends a delivery record for
+// each to tuples.
 func (t *tasks) index(tuples []deliveryRecord, body []byte, from channel, to string) (_ []deliveryRecord, err error) {
 	var c wireTuple
 	for rest := body; len(rest) > 0; {
@@ -236,7 +237,7 @@ func (t *tasks) index(tuples []deliveryRecord, body []byte, from channel, to str
 		} else if ch != (channel{site: to, Bolt: from.Bolt, Shed: from.Shed}) {
 			return nil, fmt.Errorf("%w: task %d is not the target of this channel to site %s", frame.ErrMalformed, c.task, to)
 		}
-		if !t.runsOrRanIn(from.site, c.source) && from.site != to { // A site trusts its own buffers.
+		if !t.runsOrRanIn(from.site, c.source) && from.site != to { // A site's own buffers may hold re-routed tuples of any task.
 			return nil, fmt.Errorf("%w: task %d has never run in site %s", frame.ErrMalformed, c.source, from.site)
 		}
 		tuples = append(tuples, deliveryRecord{at: uint32(at), task: uint16(c.task), untracked: c.untracked})
@@ -244,8 +245,9 @@ func (t *tasks) index(tuples []deliveryRecord, body []byte, from channel, to str
 	return tuples, nil
 }
 
-// admit queues a batch for delivery. It ignores a batch that it already has, and refuses a batch beyond the credit. Only the last of the
-// batches that have arrived together starts the delivery, because a backlog of single tuples would otherwise need writes for each.
+// admit queues a received batch for delivery, or handles it as a clock or as the sender's answer to a request. It ignores a batch that it
+// already has, and refuses a batch beyond the credit. Only the last of the batches that have arrived together (isLast) starts the delivery,
+// which saves writes to the workers.
 func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -266,7 +268,7 @@ func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 		return nil
 	case next.end > positionMask:
 		return fmt.Errorf("%w: batch ends at %d", frame.ErrMalformed, next.end)
-	case next.end <= in.received: // a duplicate
+	case next.end <= in.received: // The receiver already has this batch.
 		return nil
 	case in.bytes > window, in.records > 2*maxRecords:
 		return fmt.Errorf("the sending site went beyond its credit of %d bytes", window)
@@ -284,8 +286,8 @@ func (b *Border) admit(conn net.Conn, isLast bool, next *batch) error {
 	return nil
 }
 
-// applyClock records a clock that a merged channel's sender has sent. The clock starts the source, lets the merge advance, and measures the
-// skew. The caller holds mu.
+// applyClock records a clock that a merged channel's sender has sent. The clock shows that the sending tasks have started, lets the merge
+// advance, and measures the skew between the two gateways' clocks. The caller holds mu.
 func (b *Border) applyClock(in *receiver, at stamp) {
 	if in.source == nil {
 		return
@@ -295,7 +297,8 @@ func (b *Border) applyClock(in *receiver, at stamp) {
 	in.source.skew.note(at.sub(stampOf(time.Now())), b.now())
 }
 
-// refill gives an evicted batch the body of the sender's answer. old is nil if the batch is no longer needed. The caller holds mu.
+// refill puts the tuples that the sender has sent again into the evicted batch old, which is nil if it is no longer needed. An empty answer
+// means that the sender has shed or lost the batch, whose unfinished tuples are then abandoned. The caller holds mu.
 func (b *Border) refill(old, answer *batch) error {
 	sameTuple := func(x, y deliveryRecord) bool { return x.at == y.at && x.task == y.task }
 	switch {

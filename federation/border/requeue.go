@@ -26,21 +26,22 @@ const (
 	requeuedMessage = creditMessage
 	lastRequeue     = 1<<61 - 1
 
-	// A tuple is requeued after requeueAfter deliveries, if it holds back at least requeueBehind bytes of completed batches.
+	// A failing tuple is requeued after requeueAfter deliveries, if it holds back the release of at least requeueBehind bytes of completed
+	// batches.
 	requeueAfter  = 3
 	requeueBehind = 256 << 10
-	// maxRequeues limits the tuples of one request.
+	// maxRequeues limits the failing tuples that a receiver asks its sender to requeue in one request.
 	maxRequeues = 4096
 )
 
 // requeues is a receiver's request that the sender append copies of failing tuples to its buffer. A receiver has one request at a time.
 type requeues struct {
-	tuples []ref // they are parked, unless a late ack has completed them
+	tuples []ref // the tuples to requeue, which are parked unless a late ack has completed them
 	isSent bool
 }
 
-// shouldRequeue reports whether a tuple that is due again is to be requeued. A tuple whose failures count towards a limit is never
-// requeued, because its copy would lose the count.
+// shouldRequeue reports whether a tuple that has failed or timed out is to be requeued instead of delivered again. A tuple whose failures
+// count towards gust.topology.border.failures is never requeued, because its copy would lose the count.
 func (t *trees) shouldRequeue(r ref) bool {
 	in := r.batch.from
 	h := r.delivery()
@@ -71,7 +72,7 @@ func (q *requeues) appendRequest(out []byte) []byte {
 	return binary.BigEndian.AppendUint64(out, requeueMessage|lastRequeue)
 }
 
-// confirmRequeues gives up the tuples of which the sender has stored copies.
+// confirmRequeues marks the originals of requeued tuples as done, once the sender has confirmed that their copies are durable.
 func (t *trees) confirmRequeues(in *receiver) {
 	if !in.requeues.isSent {
 		return
@@ -121,14 +122,14 @@ func (q *outboundQueue) serveRequeues(ctx context.Context, s *sender, message ui
 	return err
 }
 
-// appendCopies appends a new batch to the buffer, with copies of the tuples that have the given indexes in the batch at position. The new
-// batch keeps the old batch's stamp.
+// appendCopies requeues the tuples that have the given indexes in the batch at position, by appending their copies to the buffer as a new
+// batch. The new batch keeps the old batch's stamp.
 func (q *outboundQueue) appendCopies(position uint64, indexes []uint64) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	start, end := q.buffer.extent()
 	switch {
-	case position < start: // The tuples have been shed or acked meanwhile.
+	case position < start: // The batch has been shed or released meanwhile, so it needs no copies.
 		return nil
 	case position >= end:
 		return fmt.Errorf("the buffer ends before position %d", position)

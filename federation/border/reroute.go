@@ -32,7 +32,7 @@ import (
 // resume reopens the buffers of the current placement, and re-routes the buffers of earlier placements.
 func (b *Border) resume(ctx context.Context) error {
 	if err := errors.Join(os.MkdirAll(b.cfg.Dir, 0o700), os.RemoveAll(filepath.Join(b.cfg.Dir, trashDir))); noRoom(err) {
-		// The directory could not be created, so there are no buffers.
+		// The disk is too full to create the directory, so there are no buffers to resume.
 		return nil
 	} else if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (b *Border) resume(ctx context.Context) error {
 			err = b.rerouteBuffer(ctx, dir, nil)
 		} else if _, err = fmt.Sscanf(entry.Name(), channelDirFormat, &ch.Bolt, &ch.Shed, &ch.site); err == nil && b.isValidChannel(ch) {
 			_, err = b.queueFor(ctx, ch)
-			if noRoom(err) { // The buffer holds no tuples.
+			if noRoom(err) { // The disk is too full to finish creating the buffer, so it holds no tuples and is skipped.
 				err = nil
 			}
 		}
@@ -65,7 +65,7 @@ func (b *Border) rerouteBuffer(ctx context.Context, dir string, version *earlier
 	if !noRoom(err) {
 		return err
 	}
-	if left == 0 { // The buffer holds no tuples.
+	if left == 0 { // The disk is full, but no tuple is left in the old buffer, so it is not stranded.
 		return nil
 	}
 	b.log.Warn("disk full while re-routing a buffer; sending its tuples directly, possibly out of order",
@@ -76,7 +76,8 @@ func (b *Border) rerouteBuffer(ctx context.Context, dir string, version *earlier
 	return nil
 }
 
-// takeFunc takes over batches from a buffer that is being drained. It returns how many of the first batches the buffer may release.
+// takeFunc re-routes, sends or hands over the batches of an old buffer that is being emptied. It returns how many of the first batches the
+// old buffer may release.
 type takeFunc func(context.Context, []journal.Record) (int, error)
 
 // drain passes the batches of the buffer in dir to take, about the given number of bytes at a time, and then deletes the
@@ -104,7 +105,7 @@ func (b *Border) drain(ctx context.Context, dir string, bytes uint64, take takeF
 	// Rename the buffer first, because a partly deleted journal would look like a damaged one.
 	gone := filepath.Join(filepath.Dir(filepath.Dir(dir)), trashDir)
 	err = errors.Join(os.Rename(dir, gone), os.RemoveAll(gone))
-	_ = os.Remove(filepath.Dir(dir)) // This succeeds only after the placement's last buffer.
+	_ = os.Remove(filepath.Dir(dir)) // The routing version's directory is removed only if no buffer is left in it.
 	return 0, err
 }
 
@@ -122,7 +123,7 @@ func (b *Border) rerouteBatches(ctx context.Context, batches []journal.Record) (
 			return 0, err
 		}
 		h.to.mu.Lock()
-		h.to.updatePressure() // An update must not mistake the buffer for an empty buffer.
+		h.to.updatePressure() // Refresh Flow.Waiting, or an update could mistake the buffer for an empty one.
 		h.to.mu.Unlock()
 		h.to.toSend.raise()
 		if err := h.to.buffer.mirror.Await(ctx); err != nil {

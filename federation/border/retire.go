@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-// maxLinger is how long a retiring Border tries to ack the tuples that it has accepted.
+// maxLinger is how long a Border that is being stopped or replaced waits to send its last acks and tuples to the workers.
 const maxLinger = 2 * time.Second
 
 // workerConn is a worker's connection, as used by one Border.
@@ -30,13 +30,13 @@ type workerConn struct {
 	// unread holds the bytes that the previous Border read but did not process. Once served is closed, it holds the bytes that this Border
 	// leaves to the next.
 	unread []byte
-	served chan struct{} // closed when this Border has stopped reading and writing
+	served chan struct{} // closed when this Border has stopped using the connection, so that the next Border may take it
 
 	mu       sync.Mutex // guards detached and the deadlines
 	detached bool       // handed to the next Border: reads fail, and Close does nothing
 }
 
-// port is the listener for the tasks of a site.
+// port is the listener to which the local workers send the tuples for the tasks of another site.
 type port struct {
 	net.Listener
 	site string
@@ -82,19 +82,20 @@ func (c *workerConn) Close() error {
 	return c.socket.Close()
 }
 
-// detach stops this Border's use of the connection, and returns a wrapper for the next Border.
+// detach stops this Border's use of a worker's connection without closing it, and returns a wrapper for the next Border.
 func (c *workerConn) detach() *workerConn {
 	c.mu.Lock()
 	c.detached = true
-	_ = c.SetDeadline(time.Now()) // If the connection is closed, the next read reports it.
+	_ = c.SetDeadline(time.Now()) // Interrupt blocked reads and writes. If the connection is closed, the next read reports it.
 	c.mu.Unlock()
 	<-c.served
 	_ = c.SetDeadline(time.Time{})
 	return &workerConn{Conn: c.Conn, socket: c.socket, site: c.site, unread: c.unread, served: make(chan struct{})}
 }
 
-// Retire stops accepting tuples, and hands the connections that have sent a tuple to next. It then waits for a limited time until the
-// accepted tuples are acked; spouts replay the tuples that remain unacked. next must be run only after b has ended.
+// Retire prepares the replacement of b by next, as after a slide. It stops accepting tuples, and hands next the workers' connections that
+// have sent a tuple. It then waits for a limited time until the accepted tuples are acked; spouts replay the rest. next must be run only
+// after b has ended.
 func (b *Border) Retire(ctx context.Context, next *Border) {
 	b.mu.Lock()
 	conns := slices.Collect(maps.Keys(b.senders))
@@ -102,7 +103,7 @@ func (b *Border) Retire(ctx context.Context, next *Border) {
 	for i, c := range conns {
 		conns[i] = c.detach()
 		if moved := b.movedFrom(c.site, next); moved != nil {
-			_ = writeStatus(c.Conn, c.site, kryo.Status{Blocked: moved}) // The next read reports any error.
+			_ = writeStatus(c.Conn, c.site, kryo.Status{Blocked: moved}) // If the write fails, the next Border's first read reports the error.
 		}
 	}
 	next.inherited = conns
@@ -113,9 +114,9 @@ func (b *Border) Retire(ctx context.Context, next *Border) {
 	}
 }
 
-// movedFrom returns the tasks that move from a site's port to another port. A worker would send to the new port before it is connected, and
-// lose the tuples that it has sent. Retire therefore reports these tasks as blocked, and the worker holds their tuples until the new port
-// reports otherwise.
+// movedFrom returns the tasks that a slide moves from the gateway's port for a site to another of its ports. A worker would send to the new
+// port before it is connected, and lose these tuples. Retire therefore reports the tasks as blocked, and the worker holds their tuples
+// until the new port reports otherwise.
 func (b *Border) movedFrom(site string, next *Border) (moved []int32) {
 	here := b.cfg.Span.Ports[site]
 	for id, task := range b.tasks.all {
@@ -137,7 +138,7 @@ func (b *Border) hasUnsentAcks() bool {
 		slices.ContainsFunc(slices.Collect(maps.Values(b.workers)), func(w *worker) bool { return w.busy })
 }
 
-// serveInherited serves the connections of the previous Border, from the byte at which it stopped.
+// serveInherited serves the workers' connections that the previous Border has handed over, from the byte at which it stopped reading.
 func (b *Border) serveInherited(ctx context.Context) {
 	for _, c := range b.inherited {
 		b.noteSender(c)

@@ -20,8 +20,8 @@ type sender struct {
 	buffer *buffer
 	conn   net.Conn
 	credit atomic.Uint64 // only batches that begin before this position may be sent
-	// takesStamps is set before the first credit if the receiver understands stamps. delivered is the position of the receiver's last
-	// deliveredMessage.
+	// takesStamps is set before the first credit if the receiver understands stamps, which are otherwise removed from the batches.
+	// delivered is the position before which the receiver has delivered every tuple once, and serves the statistics.
 	takesStamps  atomic.Bool
 	delivered    atomic.Uint64
 	pendingClock atomic.Pointer[pendingClock] // the clock to send next, or nil
@@ -44,7 +44,8 @@ func (s *sender) send(ctx context.Context, more signal) error {
 	return ctx.Err()
 }
 
-// handle acts on a message of the receiver; see credit.go. Only one goroutine calls it.
+// handle applies a release, a grant of credit, a request for an evicted batch or a report of deliveries from the receiver (credit.go). Only
+// one goroutine calls it.
 func (s *sender) handle(message uint64) error {
 	position := message & positionMask
 	switch message &^ positionMask {
@@ -62,7 +63,7 @@ func (s *sender) handle(message uint64) error {
 	return nil
 }
 
-// forReceiver returns a stored batch in the form that the receiver understands.
+// forReceiver returns a stored batch for sending, without its stamp if the receiver runs a release that does not understand stamps.
 func (s *sender) forReceiver(batch []byte) []byte {
 	if !s.takesStamps.Load() {
 		_, batch = cutStamp(batch)
@@ -70,8 +71,8 @@ func (s *sender) forReceiver(batch []byte) []byte {
 	return batch
 }
 
-// sendAgain answers a fetchMessage with the batch that begins at position, or with an empty batch if the buffer has already released that
-// batch.
+// sendAgain sends the batch that begins at position once more, because the receiver has evicted it. It sends an empty batch if the buffer
+// has already released that batch.
 func (s *sender) sendAgain(position uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,8 +115,8 @@ func (s *sender) sendNext() (sent bool, _ error) {
 	return true, nil
 }
 
-// sendNow is the fast path for a single tuple, which avoids waking another goroutine. It sends the waiting batches if they
-// are small and the stream accepts them without blocking. It returns false if something is left to send. s may be nil.
+// sendNow sends the waiting batches on the caller's goroutine, which lowers the latency of a single tuple. It does so only if they are
+// small and the stream accepts them without blocking. It returns false if something is left to send. s may be nil.
 func (s *sender) sendNow() bool {
 	if s == nil || !s.mu.TryLock() {
 		return false
@@ -132,7 +133,7 @@ func (s *sender) sendNow() bool {
 	return s.from == end
 }
 
-// gather encodes the next batches into out, and returns their end position. The caller holds mu.
+// gather encodes the next unsent batches that the credit allows into s.out, and returns their end position. The caller holds mu.
 func (s *sender) gather() (to uint64, err error) {
 	s.out, to = recycled(s.out), s.from
 	start, end := s.buffer.extent()
@@ -140,7 +141,7 @@ func (s *sender) gather() (to uint64, err error) {
 	if s.from >= before {
 		return to, nil
 	}
-	if s.from < start { // An empty batch takes the place of the batches that were shed.
+	if s.from < start { // An empty batch takes the place of the batches that were shed, so that the positions stay contiguous.
 		s.batches = append(s.batches[:0], journal.Record{End: start})
 	} else if s.batches, err = s.buffer.read(s.batches[:0], s.from, before); err != nil {
 		return to, err

@@ -14,8 +14,8 @@ import (
 // shedding is an outbound queue's shedding state. The queue's mu guards it.
 type shedding struct {
 	tuples int64 // number of tuples shed so far
-	// For the window policy, second is the latest Unix second in which tuples arrived, and closed is set if that second's
-	// tuples are shed.
+	// The shedding policy "window" keeps or sheds all tuples of a second together. second is the latest Unix second in which tuples
+	// arrived, and closed is set if that second's tuples are shed.
 	second int64
 	closed bool
 }
@@ -45,8 +45,8 @@ func (q *outboundQueue) applyShedding(h *batchBuilder, now time.Time) error {
 	return nil
 }
 
-// shedOldest releases the batches that begin before a position. It releases a few more, so that the disk is not read for
-// every new batch.
+// shedOldest sheds the buffered batches that begin before a position, by releasing them. It sheds a few more, so that the disk is not read
+// for every new batch.
 func (q *outboundQueue) shedOldest(start, before uint64) error {
 	if before <= start {
 		return nil
@@ -69,7 +69,7 @@ func (h *batchBuilder) keep(stays func() bool) {
 	h.batch, h.tuples = h.batch[:0], 0
 	for len(rest) > 0 {
 		var c wireTuple
-		next, _ := c.fromBatch(rest) // This gateway encoded the batch.
+		next, _ := c.fromBatch(rest) // This gateway encoded the batch, so decoding cannot fail.
 		if stays() {
 			h.batch = append(h.batch, rest[:len(rest)-len(next)]...)
 			h.tuples++

@@ -61,7 +61,8 @@ func (q *outboundQueue) nextStamp() stamp {
 	return q.lastStamp
 }
 
-// store appends a batch to the buffer. at is when its tuples entered the gateway, or 0 if that is unknown. The caller holds mu.
+// store appends a batch to the buffer, with the stamp at if the channel leads to a merge, and counts its tuples. at is when they entered
+// the gateway, or 0 if that is unknown. The caller holds mu.
 func (q *outboundQueue) store(at stamp, tuples []byte) error {
 	batch := tuples
 	if q.isOrdered {
@@ -75,8 +76,9 @@ func (q *outboundQueue) store(at stamp, tuples []byte) error {
 	return nil
 }
 
-// keepClocks sends the clock on every awaited channel until ctx ends. It must start only after the older buffers have been re-routed.
-// isFirstStart means that this version of the topology has not run in this gateway before, which delays the first clocks (start.go).
+// keepClocks sends the clock on every channel for which a merge waits, once a tick until ctx ends. It must start only after the older
+// buffers have been re-routed, whose stamps are earlier. isFirstStart means that this version of the topology has not run in this gateway
+// before, so the first clocks wait until its spouts have sent their backlogs (start.go).
 func (b *Border) keepClocks(ctx context.Context, isFirstStart bool) {
 	var workersAt time.Time
 	running := map[channel]bool{}
@@ -86,7 +88,7 @@ func (b *Border) keepClocks(ctx context.Context, isFirstStart bool) {
 		}
 		for ch := range b.ordering.awaited {
 			q, err := b.queueFor(ctx, ch)
-			if err != nil { // The channel's first tuple reports the error, and the window reports its wait.
+			if err != nil { // Skip a buffer that cannot be opened. Its first tuple reports the error, and the window reports its wait.
 				continue
 			}
 			running[ch] = running[ch] || q.hasSettled(isFirstStart, workersAt)
@@ -103,7 +105,7 @@ func (q *outboundQueue) sendClock() {
 	p := pendingClock{at: q.nextStamp()}
 	_, p.position = q.buffer.extent()
 	if s := q.sender.Load(); s != nil {
-		s.pendingClock.CompareAndSwap(nil, &p) // An earlier clock that still waits for its batches can be sent sooner.
+		s.pendingClock.CompareAndSwap(nil, &p) // Keep an earlier clock that is still unsent, because fewer batches must precede it.
 	}
 	q.toSend.raise()
 }

@@ -19,18 +19,19 @@ import (
 )
 
 const (
-	// settleTime is how long after a stream's first tuple the stream is assumed to have sent its backlog.
+	// settleTime is how long a sender is given to send its backlog, after a stream's first tuple or after a slide, before its channel sends
+	// the first clock.
 	settleTime = 3 * time.Second
-	// idleStart is how long after the start of the site's workers a stream without tuples counts as idle.
-	// It is twice as long after an update, when a source is likely to have collected records.
+	// idleStart is how long after the start of the site's workers a Storm stream without tuples counts as idle, so that it no longer delays
+	// its channel's first clock. The wait is twice as long after an update, when its spout is likely to have a backlog.
 	idleStart = 10 * time.Second
-	// busyStart replaces idleStart for a stream that had tuples in an open window of the earlier version. Its spout is more likely to be slow
-	// to start than to have become idle.
+	// busyStart is how long a channel's first clock waits for a Storm stream that has no new tuples, but had tuples in an open window of
+	// the earlier version. The wait is long, because that spout is more likely to be slow to start than to have become idle.
 	busyStart = time.Minute
 )
 
 // noteFirstStart reports whether this version of the topology has not run in this gateway before, and if so gives the merges the version's
-// start time. It must be called before resume.
+// start time. It must be called before resume creates Config.Dir, whose absence it tests.
 func (b *Border) noteFirstStart() bool {
 	if _, err := os.Lstat(b.cfg.Dir); !errors.Is(err, fs.ErrNotExist) {
 		return false
@@ -55,8 +56,9 @@ func (b *Border) hasAllWorkers() bool {
 	return len(b.addresses) > 0
 }
 
-// hasSettled reports whether a channel may send its first clock. For a new version, each of its streams must have sent its backlog or be
-// idle. After a slide, settleTime must have passed. workersAt is when the workers of a new version had started, or zero.
+// hasSettled reports whether a channel may send its first clock, which lets the merge at the other end begin. For a new version, each Storm
+// stream of the channel must have sent its spout's backlog or be idle. After a slide, settleTime must have passed. workersAt is when the
+// workers of a new version had started, or zero.
 func (q *outboundQueue) hasSettled(isFirstStart bool, workersAt time.Time) bool {
 	if !isFirstStart {
 		return !q.tasks.slid || q.now() >= settleTime
@@ -73,7 +75,8 @@ func (q *outboundQueue) hasSettled(isFirstStart bool, workersAt time.Time) bool 
 	})
 }
 
-// streamHasSettled reports whether a stream of a new version has sent its backlog or is idle. a is nil if the stream has had no tuples.
+// streamHasSettled reports whether a Storm stream of a new version has had time to send its spout's backlog or counts as idle, so that it
+// no longer delays its channel's first clock. a is nil if the stream has had no tuples.
 func streamHasSettled(a *streamCounter, isUpdate bool, sinceWorkers time.Duration, now stamp) bool {
 	switch {
 	case a == nil && isUpdate:
@@ -86,15 +89,16 @@ func streamHasSettled(a *streamCounter, isUpdate bool, sinceWorkers time.Duratio
 	return now.sub(a.startedAt) >= settleTime
 }
 
-// hasStarted reports whether a source's senders have started. The source's first clock shows the start. So do batches that use half of the
-// credit, because the clock cannot arrive once the credit is used up.
+// hasStarted reports whether the tasks that send on a source have started, which a new merge waits for. The source's first clock shows the
+// start. So do batches that use half of the credit, because the clock cannot arrive once the credit is used up.
 func (s *source) hasStarted() bool {
 	isFull := s.in != nil && s.in.bytes >= window/2
 	s.started = s.started || isFull
 	return s.started
 }
 
-// isStarting reports whether a merge still waits for the start of one of several sources.
+// isStarting reports whether a new merge must still hold back all batches, because the tasks that send on an awaited source have not
+// started. A merge with one source waits only after a slide or an update.
 func (m *merge) isStarting(now time.Duration) bool {
 	var awaited, started int
 	for _, s := range m.sources {

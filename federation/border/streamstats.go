@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file counts the tuples of each stream on a channel, and knows how long the oldest has waited. It performs no I/O.
+// This file counts the tuples of each Storm stream on a channel, and tracks how long the oldest has waited, for the site's status. It
+// performs no I/O.
 
 package border
 
@@ -10,10 +11,10 @@ import (
 	"time"
 )
 
-// streamStats has a streamCounter for each stream that a channel has carried. Its outbound queue's mu guards it.
+// streamStats has the traffic and the backlog's age for each Storm stream that a channel has carried. Its outbound queue's mu guards it.
 type streamStats struct {
 	counters []*streamCounter
-	// began is when the Border started.
+	// began is when the Border started, which tells new tuples from tuples that were buffered earlier.
 	began stamp
 }
 
@@ -25,14 +26,14 @@ type streamID struct {
 
 func (t *tasks) streamIDOf(c *wireTuple) streamID { return streamID{t.all[c.source].first, c.stream} }
 
-// streamCounter has the counts of one stream.
+// streamCounter counts the tuples and bytes of one Storm stream on a channel, and tracks the age of its backlog.
 type streamCounter struct {
 	streamID
 	tuples, bytes int64
-	// startedAt is when the stream's first tuple since the Border's start entered the gateway. It is 0 if the stream has had only older
-	// tuples, which were re-routed or found in a reopened buffer.
+	// startedAt is when the stream's first tuple since the Border's start entered the gateway, from which the channel's first clock is
+	// timed. It is 0 if the stream has had only older tuples, which were re-routed or found in a reopened buffer.
 	startedAt stamp
-	// arrivals has the arrival times of the tuples that may not have been delivered yet, the oldest first.
+	// arrivals has the arrival times of the tuples that may not have been delivered yet, the oldest first. It gives the age of the backlog.
 	arrivals []arrival
 }
 
@@ -68,8 +69,8 @@ func (l *streamStats) note(t *tasks, tuples []byte, end uint64, at stamp) {
 	}
 }
 
-// noteOld records the streams and the arrival time of one of the first batches in a reopened buffer. It counts no tuples, and assumes that
-// each of the batch's streams has waiting tuples up to the position end.
+// noteOld makes the age of a reopened buffer's backlog known, from the stamp of one of its first batches. It counts no tuples, and assumes
+// that each Storm stream in the batch has waiting tuples up to the position end.
 func (l *streamStats) noteOld(t *tasks, batch []byte, end uint64) {
 	at, tuples := cutStamp(batch)
 	l.note(t, tuples, end, at)
@@ -99,8 +100,8 @@ func (l *streamStats) counterOf(id streamID) *streamCounter {
 	return a
 }
 
-// arrive records that tuples up to the buffer position end entered the gateway at the time at. Arrivals get coarser as a backlog grows
-// older, so that a day's backlog has a few thousand of them.
+// arrive records that tuples up to the buffer position end entered the gateway at the time at, for the age of the backlog. The records get
+// coarser as a backlog grows older, so that a day's backlog has a few thousand of them.
 func (a *streamCounter) arrive(at stamp, end uint64) {
 	if n := len(a.arrivals); n > 0 && at.sub(a.arrivals[n-1].at) < max(tick, at.sub(a.arrivals[0].at)/256) {
 		a.arrivals[n-1].end = end
@@ -109,7 +110,7 @@ func (a *streamCounter) arrive(at stamp, end uint64) {
 	a.arrivals = append(a.arrivals, arrival{at, end})
 }
 
-// forget removes the arrivals of the batches before a position.
+// forget drops the arrival times of the batches before a position, which have been delivered and no longer count as backlog.
 func (l *streamStats) forget(position uint64) {
 	for _, a := range l.counters {
 		n, _ := slices.BinarySearchFunc(a.arrivals, position+1, func(x arrival, end uint64) int { return cmp.Compare(x.end, end) })
@@ -117,7 +118,7 @@ func (l *streamStats) forget(position uint64) {
 	}
 }
 
-// oldest returns when the oldest waiting tuple arrived, or 0.
+// oldest returns when the stream's oldest undelivered tuple entered the gateway, or 0 if there is none.
 func (a *streamCounter) oldest() stamp {
 	if len(a.arrivals) == 0 {
 		return 0

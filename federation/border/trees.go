@@ -14,9 +14,9 @@ import (
 	"github.com/gust-stream/gust/tuple"
 )
 
-// A root id encodes the batch's id, the tuple's index in the batch and the attempt. An answer can therefore be matched
-// without a table of roots, and an ack for any attempt completes the tuple. The id is multiplied by scatter, because ackers
-// are chosen by it and hash it. gather is the inverse of scatter modulo 2^64.
+// The root id of an incoming tuple's tree encodes the batch's id, the tuple's index in the batch and the attempt. An acker's answer can
+// therefore be matched without a table of roots, and an ack for any attempt completes the tuple. The id is multiplied by scatter to spread
+// its bits, because ackers are chosen by it and hash it. gather is the inverse of scatter modulo 2^64.
 const (
 	indexBits   = 12
 	attemptBits = 16
@@ -30,25 +30,27 @@ type stage uint8
 
 const (
 	queued     stage = iota // waiting in its lane
-	pending                 // delivered; times out when due
-	backingOff              // failed; queued again when due
-	parked                  // its batch has to be fetched from a site that is unreachable, or it is being requeued
+	pending                 // delivered and not yet acked; times out at deliveryRecord.due
+	backingOff              // failed by a bolt; returns to its lane at deliveryRecord.due
+	parked                  // set aside while it is requeued, or while its batch is evicted and the sender is unreachable
 	done
 )
 
-// deliveryRecord is the delivery record of one tuple of a batch.
+// deliveryRecord tracks one tuple of a received batch until its bolt has processed it. It stays in memory when the batch is evicted.
 type deliveryRecord struct {
 	due      time.Duration
-	at       uint32 // offset in the batch's body
+	at       uint32 // offset of the encoded tuple in the batch's body
 	task     uint16
 	attempt  uint16
 	failures uint16
 	stage    stage
 	// untracked is set if the tuple had no anchor, and so gets no tree.
 	untracked bool
-	// isFirst is set if the tuple is among the first tuples of its lane; see limit.firstOpen.
+	// isFirst is set if the tuple is among the first few that its lane delivered. While one of them is not done, the lane's limit may grow
+	// quickly (limit.firstOpen).
 	isFirst bool
-	// hasLeftQueue is set once the tuple has first left the stage queued, normally by its delivery.
+	// hasLeftQueue is set once the tuple has first left its lane, normally by its delivery, so that a repetition does not lower batch.fresh
+	// again.
 	hasLeftQueue bool
 }
 
@@ -56,17 +58,17 @@ type deliveryRecord struct {
 type batch struct {
 	from   *receiver
 	id     uint64
-	start  uint64 // the end of the batch before it
+	start  uint64 // the batch's position in the sender's buffer, which is the end of the batch before it
 	end    uint64
 	stamp  stamp
-	body   []byte // nil unless hasBody
+	body   []byte // the encoded tuples, or nil while the batch is evicted
 	tuples []deliveryRecord
-	open   int           // number of tuples that are not done
-	due    time.Duration // no tuple of the batch is due before this time
+	open   int           // number of tuples that are not done; the batch can be released at 0
+	due    time.Duration // no tuple of the batch times out or is retried before this time, so expire can skip it
 
-	size        int // see costOf
-	undelivered int // number of tuples that are neither pending nor done
-	fresh       int // number of tuples that have never been delivered
+	size        int // bytes that the batch counts against the credit (costOf)
+	undelivered int // number of tuples that are neither pending nor done; the batch may be evicted only at 0
+	fresh       int // number of tuples that have never been delivered; at 0 the sender is told of the delivery
 	residence   residence
 }
 
@@ -88,11 +90,11 @@ func (r ref) root() int64 {
 
 // lane is the delivery queue of one task, with a limit on its pending tuples.
 type lane struct {
-	queue   []ref // the entries before head have been handled
+	queue   []ref // the tuples that wait for delivery, from the index head on
 	head    int
 	pending int
 	limit   limit
-	busy    bool // the lane is listed in trees.busy
+	busy    bool // the lane has queued tuples, and so is listed in trees.busy
 }
 
 // answer is an acker's message about a tree. stream is tuple.AckStream, FailStream or ResetStream.
@@ -128,7 +130,8 @@ func newTrees(tasks int, timeout time.Duration, fixed int) *trees {
 	return t
 }
 
-// adapt runs once a tick, and applies the workers' reports on their queues to the limits.
+// adapt runs once a tick. It grows the limits that hold tuples back although the workers report empty queues, and marks the lanes whose
+// workers' queues do not become empty.
 func (t *trees) adapt(now time.Duration, queues *queueReports) {
 	for _, task := range t.busy {
 		l := &t.lanes[task].limit
@@ -147,7 +150,8 @@ func (t *trees) adapt(now time.Duration, queues *queueReports) {
 	}
 }
 
-// add takes a batch, and queues its tuples for delivery. The tuples of a merged channel are queued later, by their merge.
+// add starts to track a received batch, and queues its tuples for delivery. The tuples of a merged channel are queued later, by their
+// merge.
 func (t *trees) add(b *batch) {
 	b.open = len(b.tuples)
 	b.undelivered = b.open
@@ -173,7 +177,7 @@ func (t *trees) enqueue(b *batch) {
 	}
 }
 
-// wake marks a task's lane as busy and returns it. The caller is about to queue a tuple there.
+// wake adds a task's lane to the lanes that deliver visits, and returns it. The caller is about to queue a tuple there.
 func (t *trees) wake(task uint16) *lane {
 	l := &t.lanes[task]
 	if !l.busy {
@@ -183,7 +187,8 @@ func (t *trees) wake(task uint16) *lane {
 	return l
 }
 
-// move changes a tuple's stage, and updates the counters of its lane, batch and receiver.
+// move changes a tuple's delivery state, and updates the counters of its lane, batch and receiver. due is when a pending tuple times out,
+// or a failed tuple is retried.
 func (t *trees) move(r ref, to stage, due time.Duration) {
 	h := r.delivery()
 	b := r.batch
@@ -222,8 +227,8 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 	}
 }
 
-// deliver passes the queued tuples of each task to give, in order and up to the lane's limit. It moves each tuple to the stage that give
-// returns. If give returns queued, the lane stops until the next call.
+// deliver passes the queued tuples of each lane to give, which sends them to a worker, in order and up to the lane's limit. Each tuple gets
+// the delivery state that give returns. If that is queued, the lane stops until the next call.
 func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	t.busy = slices.DeleteFunc(t.busy, func(task uint16) bool {
 		l := &t.lanes[task]
@@ -245,7 +250,8 @@ func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	})
 }
 
-// offer delivers the tuple at the head of a lane if it may, and returns the tuple's new stage.
+// offer passes the tuple at the head of a lane to give, unless the lane is at its limit or the tuple's batch is evicted. It returns the
+// tuple's new delivery state.
 func (l *lane) offer(r ref, now time.Duration, give func(r ref) stage) stage {
 	switch {
 	case l.pending >= l.limit.tuples && !r.delivery().untracked:
@@ -257,7 +263,7 @@ func (l *lane) offer(r ref, now time.Duration, give func(r ref) stage) stage {
 		r.batch.demand()
 		return queued
 	}
-	return parked // The tuples of other sites go on.
+	return parked // The batch is evicted and its sender is unreachable, so let the tuples of other sites pass.
 }
 
 // isIncomingRoot reports whether a root id belongs to a tree that the border has started for an incoming tuple, as opposed to a local
@@ -299,8 +305,9 @@ func (t *trees) handleAnswer(a answer, now time.Duration) bool {
 	return true
 }
 
-// expire puts the receiver's tuples that are due back at the front of their lanes. The border needs its own timeout,
-// because an acker discards an expired tree without notice. If all is set, every delivered or failed tuple is due.
+// expire puts the receiver's tuples that have timed out, or whose pause after a failure is over, back at the front of their lanes, or
+// requeues them. The border needs its own timeout, because an acker discards an expired tree without notice. If all is set, every pending
+// or failed tuple returns to its lane at once.
 func (t *trees) expire(in *receiver, now time.Duration, all bool) {
 	again := map[uint16][]ref{}
 	for _, b := range in.batches {
@@ -331,7 +338,8 @@ func (t *trees) expire(in *receiver, now time.Duration, all bool) {
 	t.prepend(again)
 }
 
-// unpark puts the receiver's parked tuples back at the front of their lanes.
+// unpark puts the receiver's parked tuples back at the front of their lanes when the sender connects again, and cancels its request to
+// requeue tuples.
 func (t *trees) unpark(in *receiver) {
 	in.requeues = requeues{}
 	again := map[uint16][]ref{}
@@ -346,7 +354,7 @@ func (t *trees) unpark(in *receiver) {
 	t.prepend(again)
 }
 
-// abandon gives up the tuples of a batch that cannot be delivered again.
+// abandon gives up the unfinished tuples of an evicted batch that the sender has shed or lost, and counts them in multisite.Flow.Abandoned.
 func (t *trees) abandon(b *batch) {
 	for i := range b.tuples {
 		if b.tuples[i].stage != done {
@@ -356,7 +364,7 @@ func (t *trees) abandon(b *batch) {
 	}
 }
 
-// prepend puts tuples at the front of their tasks' lanes.
+// prepend puts tuples that are to be delivered again at the front of their tasks' lanes. The lanes of a merge stay in the order of stamps.
 func (t *trees) prepend(again map[uint16][]ref) {
 	for task, refs := range again {
 		l := t.wake(task)
@@ -367,7 +375,7 @@ func (t *trees) prepend(again map[uint16][]ref) {
 	}
 }
 
-// drop discards all tuples that a receiver holds.
+// drop discards all tuples that a receiver holds, because its sender has reopened its buffer and sends them again.
 func (t *trees) drop(in *receiver) {
 	if in.source != nil {
 		in.source.restart()

@@ -28,21 +28,22 @@ const (
 	// last batch may extend beyond it.
 	window = 16 << 20
 
-	anchorSize = 16 // root id and edge id
-	frameHead  = 6  // i16 task, i32 length
-	batchHead  = 12 // u64 end position in the sender's buffer, u32 length, both big-endian
+	anchorSize = 16 // bytes of an encoded anchor: its root id and edge id
+	frameHead  = 6  // bytes of the header of a worker's frame: i16 task, i32 length
+	batchHead  = 12 // bytes of a batch's header: u64 end position in the sender's buffer, u32 length, both big-endian
 )
 
 // task describes one task of the topology.
 type task struct {
 	component string
 	at        multisite.Location
-	site      string // empty for system tasks and regional ones, which run in several sites
+	site      string // the site that runs the task; empty for system and regional tasks, which run in several
 	first     int32  // first task of its component
 	streams   []string
-	// shed holds the value of channel.Shed for each entry of streams.
+	// shed has, for each of the task's output streams, 1 plus the index of its shedding rule, or 0 if its tuples may not be shed. It
+	// selects their channel (channel.Shed).
 	shed []int
-	// ack is the id of the task's stream __ack_ack, or 0 for a spout.
+	// ack is the id of the task's stream __ack_ack, on which the border acks tuples on its behalf. It is 0 for a spout.
 	ack uint64
 }
 
@@ -50,14 +51,15 @@ type task struct {
 type tasks struct {
 	all    []task
 	ackers []int32
-	// detours has the tasks of this site's detours (topology.Detour), whose ids follow the ids in all. detourSite is this site's name if it
-	// has a detour, and otherwise "".
+	// detours has the stand-in tasks of this site's detours, whose ids follow the ids of the plan's tasks. detourSite is this site's name
+	// if it has a detour, which lets its tuples pass the gateway to a local task, and otherwise "".
 	detours    []detourTask
 	detourSite string
-	// spout is the task of topology.BorderID, and init the id of its stream __ack_init.
+	// spout is the task of topology.BorderID, in whose name the border starts the trees of incoming tuples. init is the id of its stream
+	// __ack_init.
 	spout int32
 	init  uint64
-	// checkpoints is the task of topology.CheckpointID, or 0.
+	// checkpoints is the task of Storm's checkpoint spout, whose tuples never leave the site, or 0 if there is none.
 	checkpoints uint64
 	// slid is set if tasks may have changed sites. A buffered tuple may then come from a task that now runs elsewhere.
 	slid bool
@@ -94,7 +96,8 @@ func tasksOf(p multisite.Plan) *tasks {
 	return t
 }
 
-// detourTask stands for a bolt's task on the gateway's port for a member; see topology.Detour.
+// detourTask is a stand-in to which workers send the tuples for the bolt's task task, so that they pass through the gateway. port names the
+// member on whose gateway port the stand-in is placed.
 type detourTask struct {
 	task int32
 	port string
@@ -109,7 +112,7 @@ func (t *tasks) addDetours(here string, detours []topology.Detour) {
 	}
 }
 
-// resolveDetour returns the bolt's task for which a detour's task stands. It returns any other task id unchanged.
+// resolveDetour returns the bolt's real task if task is a detour's stand-in for it. It returns any other task id unchanged.
 func (t *tasks) resolveDetour(task uint64) uint64 {
 	if i := task - uint64(len(t.all)); i < uint64(len(t.detours)) {
 		return uint64(t.detours[i].task)
@@ -122,7 +125,7 @@ func (t *tasks) isBolt(id uint64) bool {
 	return id < uint64(len(t.all)) && t.all[id].at.Sites != nil && t.all[id].ack != 0
 }
 
-// streamOf returns the name of a tuple's stream, or "" if its source has no stream with that id.
+// streamOf returns the name of a tuple's Storm stream, or "" if the emitting task has no stream with that id.
 func (t *tasks) streamOf(c *wireTuple) string {
 	if c.source >= uint64(len(t.all)) || c.stream-1 >= uint64(len(t.all[c.source].streams)) {
 		return ""
@@ -161,8 +164,9 @@ func (t *tasks) runsOrRanIn(site string, task uint64) bool {
 type wireTuple struct {
 	task, source, stream uint64
 	values               []byte
-	untracked            bool // the tuple had no anchor
-	// region is 0 unless task is regional, and otherwise 1 plus the index of the region. It is encoded above the bits of task.
+	untracked            bool // the tuple had no anchor, so the receiver starts no tree for it
+	// region names the destination of a tuple for a regional task, as 1 plus the index of the site among the task's regions. It is 0 for
+	// other tasks. In a batch, it shares a varint with task, in the higher bits.
 	region uint64
 }
 

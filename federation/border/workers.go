@@ -30,10 +30,10 @@ const maxUnwritten = 512 << 10
 type worker struct {
 	conn    net.Conn
 	status  kryo.Status // the latest back-pressure status, which lists the worker's tasks
-	busy    bool        // writeFrames is responsible for out, so flush must not write it
+	busy    bool        // the goroutine writeFrames is writing to the worker, so flush must not write too
 	out     []byte
 	toWrite signal
-	closing bool // the worker gets no more tuples
+	closing bool // the connection is about to be closed, so the worker gets no more tuples
 }
 
 // route says where to deliver a task's tuples.
@@ -103,7 +103,7 @@ func (b *Border) secureWorkerConn(ctx context.Context, socket net.Conn, address 
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
 	conn, err := b.secureClient(lowlatency.Wrap(socket))
 	if err != nil {
-		_ = socket.Close() // It was never used.
+		_ = socket.Close() // The handshake has failed, so an error in closing does not matter.
 		if ctx.Err() == nil {
 			b.warnLimited("cannot connect to a worker", zap.String("address", address), zap.Error(err))
 		}
@@ -122,7 +122,7 @@ func (b *Border) keepDialing(ctx context.Context, address string) {
 func (b *Border) useWorker(ctx context.Context, address string) {
 	socket, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
 	if err != nil {
-		return // The worker is probably starting. Its supervisor reports it if it fails.
+		return // The worker is probably starting, and its supervisor reports it if it fails, so nothing is logged.
 	}
 	defer moved.Watch(ctx, socket, address)()
 	conn := b.secureWorkerConn(ctx, socket, address)
@@ -154,7 +154,8 @@ func (b *Border) useWorker(ctx context.Context, address string) {
 	b.mu.Unlock()
 }
 
-// finishWriting waits for a limited time until a worker's output is written, because its untracked tuples would not be delivered again.
+// finishWriting waits for a limited time until a worker's output is written, before its connection is closed. The tuples without anchors in
+// that output already count as processed, and would be lost.
 func (b *Border) finishWriting(ctx context.Context, w *worker) {
 	isWritten := func() bool {
 		b.mu.Lock()
@@ -198,7 +199,8 @@ func (b *Border) readStatus(conn net.Conn, address string, w *worker) error {
 	}
 }
 
-// noteLoad stores a worker's report on its queues. It ignores a report that it cannot read, because the limits also work without reports.
+// noteLoad stores a worker's report on the fill of its queues, which decides whether the lanes' limits may grow. It ignores a report that
+// it cannot read, because the limits also work without reports.
 func (b *Border) noteLoad(decoder *kryo.Decoder) {
 	fill, err := decoder.Load()
 	if err != nil {

@@ -16,8 +16,9 @@ const (
 	lastStepTimeout    = 2 * time.Minute
 )
 
-// Next returns the home site's next placement, and whether the home is to store it now. views has the views of the reachable sites,
-// including the home's own, and waited is the age of the current placement. The package comment describes the steps.
+// Next returns the home site's next automatic change of the placement, which advances or abandons an announced slide or assigns a standby,
+// and whether the home is to store it now. views has the views of the reachable sites, including the home's own, and waited is the age of
+// the current placement.
 func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bool) {
 	at := s.Plan.Placement
 	next := at.nextOfHome()
@@ -48,7 +49,7 @@ func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bo
 	switch {
 	case !at.InLastStep():
 		slide.Copied, next.Why = at.Version(), "the replicas have caught up, and commits wait for them before "+slide.Why
-	case at.Deputy == "" && slide.To == s.Home: // no other site could complete the slide for the home
+	case at.Deputy == "" && slide.To == s.Home: // no standby could complete the slide for the home, so the decision is skipped
 		slide.Came, s.Plan.Placement.Bringing = came, &slide
 		return s.Plan.concluded(), due
 	default:

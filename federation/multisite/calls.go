@@ -16,7 +16,7 @@ func SlideCall() extension.Method[Slide, Slid] {
 	return extension.Bind[Slide, Slid](extension.Slide)
 }
 
-// WorkCall returns the load of the site's bolts.
+// WorkCall asks Nimbus for the load of the site's bolts.
 func WorkCall() extension.Method[struct{}, []Work] {
 	return extension.Bind[struct{}, []Work](extension.Work)
 }
@@ -37,7 +37,7 @@ type Work struct {
 // Proved wraps a request that only the site's own daemons may make. Nimbus's port is open to clients, and a site part contains the
 // topology's secrets.
 type Proved[T any] struct {
-	// Proof is what sitestore.Store.GatewayProof returns.
+	// Proof shows that the caller is one of the site's daemons. It comes from sitestore.Store.GatewayProof.
 	Proof   []byte `json:"proof"`
 	Request T      `json:"request"`
 }

@@ -9,18 +9,21 @@ import (
 	"slices"
 )
 
-// These limits keep the site report small. They apply to one member of one topology.
+// These limits on the streams, the other lists and the texts of a Condition keep the report of a site small. They apply to one member of
+// one topology.
 const (
 	maxStreams    = 200
 	maxFindings   = 20
-	maxCharacters = 500 // characters of a text
+	maxCharacters = 500 // characters of each text in a Condition
 )
 
-// Condition is the state of one member's part of a topology. It is zero for a member that runs gust 0.5.0 or older.
+// Condition is a member's report on the streams, windows and workers of its site part, from which operators get statistics and problems. It
+// is zero for a member that runs gust 0.5.0 or older.
 type Condition struct {
-	// Measured means that the member reports a condition.
+	// Measured is set in every reported Condition, which tells a member with nothing to report from one whose release reports none.
 	Measured bool `json:"measured,omitempty"`
-	// Clocks means that the member sends its clock on the channels that lead to event-time windows.
+	// Clocks means that the member's gateway sends its current time on idle channels to event-time windows, so other sites' merges may wait
+	// for it.
 	Clocks bool `json:"clocks,omitempty"`
 	// Streams has the traffic of the streams that have left the member since its border started.
 	Streams []StreamFlow `json:"streams,omitempty"`
@@ -44,15 +47,16 @@ type StreamFlow struct {
 	Oldest int64 `json:"oldest,omitempty"`
 }
 
-// Source is a site that feeds an event-time window.
+// Source reports a site that feeds an event-time window, and is silent, sends unordered tuples or has a skewed clock.
 type Source struct {
 	Window string `json:"window"`
 	Site   string `json:"site"`
 	// SilentSince is when the window began to wait for the site, in milliseconds since 1970, or 0. GivenUp means that the wait has passed
-	// its limit.
+	// gust.topology.border.wait.secs, so the window goes on without the site.
 	SilentSince int64 `json:"silent_since,omitempty"`
 	GivenUp     bool  `json:"given_up,omitempty"`
-	// Unordered means that the site's tuples are delivered at once, because an older release sends or has buffered them.
+	// Unordered means that the site's tuples bypass the ordering of the window's merge, because an older release sends or has buffered them
+	// without stamps.
 	Unordered bool `json:"unordered,omitempty"`
 	// AheadSecs is how many seconds the site's clock is ahead of the clock of the window's site, if the difference is more than a second in
 	// either direction.

@@ -16,8 +16,9 @@ import (
 // Cycle is a set of bolts each of which can get the tuples of all others.
 type Cycle struct {
 	Bolts []string `json:"bolts"`
-	// Fed lists the cycle's bolts and all components upstream of them. It is empty unless each of the upstream spouts has a
-	// topology.max.spout.pending, so that the spout stops when its acks are withheld.
+	// Fed lists the cycle's bolts and all components upstream of them. While the cycle is full, borders withhold the acks of tuples for
+	// these components, to stop the spouts. It is empty unless each upstream spout has a topology.max.spout.pending, without which it would
+	// not stop.
 	Fed []string `json:"fed,omitempty"`
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what is special about the plan of a dataflow: its tasks never change sites, and gateways carry only its declared edges.
+// This file has what is special about the plan of a dataflow: its tasks never change sites, and gateways carry only the edges that its
+// program declares between sites.
 
 package multisite
 
@@ -9,11 +10,12 @@ import (
 	"fmt"
 )
 
-// errFixedSites refuses a slide or a failover of a dataflow. A state that arrives in another site has lost its prepared changes, so a
-// checkpoint that was half committed would halt the job.
+// errFixedSites refuses a slide or a failover of a dataflow. A state that arrives in another site lacks the changes that were prepared for
+// a checkpoint but not committed, so a half-committed checkpoint would halt the job.
 var errFixedSites = errors.New("it is a dataflow, whose program names the site of each operator")
 
-// Outbox returns the id and the site of one task of a dataflow's outbox. It fails unless the outbox's inbox runs in the site reader.
+// Outbox returns the task id and the site of one task of an outbox, the sink that keeps a dataflow's records for another site. It fails
+// unless the inbox, the source that reads these records, runs in the site reader.
 func (p Plan) Outbox(id string, index int, reader string) (task int32, site string, _ error) {
 	outbox, err := p.Component(id)
 	if err != nil || outbox.Inbox == "" || index < 0 || index >= outbox.Tasks() {

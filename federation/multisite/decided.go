@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// decisionWait is how long the home waits for members other than its standby to learn of a decision.
+// decisionWait is how long the home delays the completion of a decided slide, so that members other than its standby can learn of the
+// decision.
 const decisionWait = 5 * time.Second
 
 // Decided reports whether the announced slide can no longer be abandoned.
@@ -27,7 +28,7 @@ func (p Plan) concluded() Placement {
 	return next
 }
 
-// concludes reports whether the other placement was made after p's decided slide had completed.
+// concludes reports whether p has a decided slide, and the placement other records that slide as completed.
 func (p Placement) concludes(other Placement) bool {
 	return p.Decided() && other.Brought == p.Bringing.Copied
 }
@@ -43,8 +44,8 @@ func (s Record) mayComplete(views map[string]View, waited time.Duration) bool {
 	return s.standbyIsCurrent(views[at.Deputy]) && (!late || waited > decisionWait)
 }
 
-// missedCompletion returns the completion of a decided slide, if the peer has it and this site has missed it. If the home has a standby,
-// only the standby is believed, because the standby might still undo the slide.
+// missedCompletion returns the placement that completes a decided slide, if a peer reports it and this site has missed it. If the home has
+// a standby, only the standby's report counts, because the standby might still undo the slide.
 func (s Record) missedCompletion(here, peer string, theirs Placement) (Placement, bool) {
 	ours := s.Plan.Placement
 	if s.Ended || here == s.Home || !ours.concludes(theirs) || !ours.Has(peer) || ours.Deputy != "" && peer != ours.Deputy {

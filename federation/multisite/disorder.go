@@ -13,7 +13,7 @@ import (
 // Disorder says why a delay between sites can change the results of a window. Why and Advice are sentences without a full stop.
 type Disorder struct {
 	Window string `json:"window"`
-	// Cause tells the disorders of one window apart.
+	// Cause is a short key, such as "parallel", that tells the disorders of one window apart.
 	Cause  string `json:"cause"`
 	Why    string `json:"why"`
 	Advice string `json:"advice"`
@@ -115,7 +115,8 @@ func directStream(m Merge) []Disorder {
 	return nil
 }
 
-// WithoutMerges returns the disorders of the windows in a site whose release does not order their input.
+// WithoutMerges returns a disorder for each event-time window that needs a merge in a site. It is for a site that runs an older release of
+// gust, which has no merges.
 func (s Record) WithoutMerges(site string) (all []Disorder) {
 	for _, m := range s.Merges(site) {
 		all = append(all, m.forEachWindow(Disorder{

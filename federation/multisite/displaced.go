@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// Displacement is a range of tasks, including both ends, that a failover has taken from one site to another. It counts only for the tasks
-// that still run in To.
+// Displacement is a range of tasks, including both ends, that a failover has taken from the site From to the site To. It is kept so that an
+// operator can bring them back, and counts only for the tasks that still run in To.
 type Displacement struct {
 	First int32  `json:"first"`
 	Last  int32  `json:"last"`
@@ -27,7 +27,8 @@ func (p Placement) displacedFrom(c Component, task int32) string {
 	return p.Displaced[i].From
 }
 
-// displacedAfter returns the value of Placement.Displaced for the placement that a slide leads to.
+// displacedAfter returns the tasks that failovers have left away from their sites (Placement.Displaced), once a slide has led to the
+// placement next. failover says whether that slide is itself a failover.
 func (p Plan) displacedAfter(next Placement, failover bool) (all []Displacement) {
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {

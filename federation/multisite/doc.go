@@ -16,6 +16,25 @@
 //	Away       unreachable
 //	Silent     suspect
 //
+// # Terms
+//
+//   - A [Plan] has a topology's components, task ids and placement. The user's components are all but the system components.
+//   - A placement's version identifies it. Its routing version is the version that last changed where tuples go.
+//   - A home offers a topology to its members. A member admits it by fetching its site part and running it. A member stages the next
+//     version of a topology by fetching its files ahead of the update. A revision counts the changes to its blobs and credentials.
+//   - A site's [Terms] say what it is willing to run for a peer, and what it supports.
+//   - A failover is a slide away from a lost site. A takeover is the placement by which the home's standby replaces a lost home. The lease
+//     is how long a member keeps its site part running while the home is unreachable.
+//   - An input is a bolt's subscription to a stream. A hop is an input together with one sending and one receiving site.
+//   - A merge is a connected set of bolts in one site that get tuples from other sites, and are event-time windows or lead to one. The
+//     gateway delivers their input in the order of its stamps, the times at which the tuples entered a gateway. A detour leads local
+//     tuples through the gateway for that purpose, by way of stand-in tasks.
+//   - A disorder is a reason why a delay between sites can change a window's results.
+//   - A holding lists the keyed states of one component that a site has, even if their topology no longer runs.
+//   - A wiring lists the inputs, or edges, of one version of a topology. A succession has the wirings of the current and the earlier
+//     versions, by which buffered tuples are translated after an update.
+//   - In arguments, here is the name of the local site, and theirs is what a peer reports.
+//
 // # Slides with keyed state
 //
 // A task's state must never have two primaries, and a slide must lose no commit that was answered. The home site therefore stores a

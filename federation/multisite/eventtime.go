@@ -18,15 +18,15 @@ import (
 	"github.com/gust-stream/gust/topology/engine"
 )
 
-// Windows describes a topology's time windows. It is zero if there are none.
+// Windows describes a topology's time windows, from which each site derives its merges. It is zero if there are none.
 type Windows struct {
 	// EventTime and ProcessingTime list the windowed bolts, which include joins.
 	EventTime      []string `json:"event_time,omitempty"`
 	ProcessingTime []string `json:"processing_time,omitempty"`
 	Inputs         []Input  `json:"inputs,omitempty"`
-	// WaitSecs is gust.topology.border.wait.secs, or 0.
+	// WaitSecs is how long an event-time window waits for a silent site (gust.topology.border.wait.secs), or 0 for no limit.
 	WaitSecs int64 `json:"wait_secs,omitempty"`
-	// Detours has only this site's detours. They were chosen for the placement with which its workers' code was stored.
+	// Detours has only this site's detours. They are part of the workers' stored topology, so a later slide does not change them.
 	Detours []topology.Detour `json:"detours,omitempty"`
 }
 
@@ -101,8 +101,8 @@ func (s Record) Merges(site string) (merges []Merge) {
 	return merges
 }
 
-// isUnorderedBroadcast reports whether a hop is a broadcast to a regional bolt that is no window. No merge waits for the broadcast, because
-// the bolt must go on with its own region's tuples while the sender is cut off.
+// isUnorderedBroadcast reports whether a hop is a broadcast from another site to a regional bolt that is no event-time window. No merge
+// waits for the broadcast, because the bolt must go on with its own region's tuples while the sender is cut off.
 func (s Record) isUnorderedBroadcast(h Hop) bool {
 	return h.Crosses() && h.Grouping == "all" && s.Plan.Placement.IsRegional(h.To) && !slices.Contains(s.Windows.EventTime, h.To)
 }
@@ -126,7 +126,7 @@ func fedByOtherSites(hops []Hop) map[string]bool {
 // follow returns the components in first, and all components that they reach through hops within a site. direction returns the start and
 // the end of a hop.
 func follow(hops []Hop, first []string, direction func(Hop) (from, to string)) map[string]bool {
-	const root = "" // No component has this id.
+	const root = "" // No component has this id, so it can serve as a common start that leads to all of first.
 	next := map[string][]string{root: first}
 	for _, h := range hops {
 		if !h.Crosses() {
@@ -149,7 +149,7 @@ func (s Record) HasDetour(in Input) bool {
 func (s Record) PlanDetours(site string) (detours []topology.Detour) {
 	last := s.Plan.Components[len(s.Plan.Components)-1]
 	prefix := "~gateway"
-	if last.ID >= "~" { // The added bolts must sort after all others.
+	if last.ID >= "~" { // The ids of the detours' bolts must sort last, so that the other components keep their task ids.
 		prefix = last.ID + prefix
 	}
 	tasks := int(last.Last)
@@ -171,10 +171,10 @@ func (s Record) PlanDetours(site string) (detours []topology.Detour) {
 	return detours
 }
 
-// detourTasks returns the tasks among which a detour's grouping chooses. A worker's shuffle prefers the tasks of its own site, but cannot
-// tell which of the added tasks stand for local tasks. The detour of a shuffle therefore has only the local tasks.
+// detourTasks returns the receiving bolt's tasks for which a detour gets stand-ins. A worker's shuffle prefers the tasks of its own site,
+// but cannot tell which stand-ins lead to local tasks. The detour of a shuffle therefore has only the local tasks.
 func (p Plan) detourTasks(h Hop) (tasks []int32) {
-	c, _ := p.Component(h.To) // The placement has the bolt, so the plan has it too.
+	c, _ := p.Component(h.To) // Every hop ends at one of the plan's components, so the lookup cannot fail.
 	staysLocal := h.Grouping == "shuffle" || h.Grouping == "local_or_shuffle"
 	for task := c.First; task <= c.Last; task++ {
 		if !staysLocal || p.Placement.Locate(c, task).Has(h.ToSite) {
@@ -184,7 +184,8 @@ func (p Plan) detourTasks(h Hop) (tasks []int32) {
 	return tasks
 }
 
-// DetourExecutors returns an executor for the added bolt of each detour whose tasks are on the gateway's port for a member.
+// DetourExecutors returns the executors of the detours' stand-in bolts that this site's assignment places on one port of the gateway. port
+// is the name of the member to which that port belongs.
 func (s Record) DetourExecutors(port string) (executors []topology.Executor) {
 	last := s.Plan.Components[len(s.Plan.Components)-1].Last
 	for _, d := range s.Windows.Detours {

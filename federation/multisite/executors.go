@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file applies executor counts that hold for one site only. They are stored among the other counts, under the key SITE/COMPONENT.
+// This file applies executor counts that hold for one site only. They are stored among a topology's executor counts by component, under the
+// key SITE/COMPONENT.
 
 package multisite
 
@@ -42,7 +43,7 @@ func (p Plan) ExecutorsIn(here string, tasks topology.Tasks, counts map[string]i
 // unset. An executor's tasks are consecutive, so a site whose tasks are not consecutive may get more executors than its count.
 func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topology.Executor {
 	all := topology.Executors(tasks, counts)
-	var begins []bool // by task
+	var begins []bool // by task id: whether an executor begins at the task
 	for key, count := range counts {
 		site, id := p.SiteAndComponent(key)
 		if site == "" || count <= 0 {
@@ -54,7 +55,7 @@ func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topolog
 				begins[e.Start] = true
 			}
 		}
-		c, _ := p.Component(id) // an unknown component has no task in any site
+		c, _ := p.Component(id) // the error can be ignored, because an unknown component has no task in any site
 		var own []int32
 		for task := c.First; task <= c.Last; task++ {
 			if p.Placement.SiteOf(c, task) == site {

@@ -11,17 +11,18 @@ import (
 	"time"
 )
 
-// Seen is a gateway's knowledge of one peer.
+// Seen is what a gateway knows about the reachability of one peer, from which failovers are decided.
 type Seen struct {
 	// Away is the time for which the peer has been unreachable, or 0 while it answers heartbeats.
 	Away time.Duration
-	// Silent means that the connection is still open. Away then includes the time that the detection took, which counts towards a failover.
+	// Silent means that the peer has stopped answering although its connection is still open. Away then includes the time that the
+	// detection took, which counts towards a failover.
 	Silent bool
-	// Sees lists the sites whose heartbeats the peer receives.
+	// Sees lists the sites whose heartbeats the peer receives. A site that a reachable peer sees is not failed over.
 	Sees []string
-	// SeesWithheld is set if the peer does not tell this site whom it sees. It is then no witness.
+	// SeesWithheld is set if the peer does not tell this site which sites it can reach. It then cannot be a witness for a failover.
 	SeesWithheld bool
-	// Terms are the terms that the peer last reported.
+	// Terms are what the peer last offered to this site. They name its standby, and say whether it would run this site's topologies.
 	Terms Terms
 }
 
@@ -36,11 +37,12 @@ func (s Record) Expired(peers map[string]Seen) (Step, bool) {
 	return Step{Do: Obey, Peer: s.Home, ID: s.ID, Order: endedFor(s.Home)}, over && s.Order.Kill == nil
 }
 
-// maxTakeoverSecs limits the time by which a peer can delay the failover of its own tasks.
+// maxTakeoverSecs limits the time by which a peer can delay the failover of its own tasks while it replaces its gateway
+// (Terms.TakeoverSecs).
 const maxTakeoverSecs = 120
 
-// Watch remembers since when each member has been missing. The zero value is ready for use.
-type Watch struct{ since map[[2]string]time.Time } // by topology id and site
+// Watch remembers since when each member has been unreachable, to time its failover. The zero value is ready for use.
+type Watch struct{ since map[[2]string]time.Time } // when a member was first missed, by topology id and site
 
 // Failovers returns the slides by which this site gives the tasks of lost members to their standbys. A member is lost when no peer has seen
 // it for the duration of failoverAfter, and a witness is reachable. A site that is itself cut off has no witness, and so starts no failover.

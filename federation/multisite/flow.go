@@ -8,26 +8,31 @@ package multisite
 type Flow struct {
 	Topology string `json:"topology"`
 	Site     string `json:"site"`
-	// Sent counts the tuples that entered the outbound buffer. Dropped counts the tuples that found the buffer full, and were not acked.
+	// Sent counts the tuples that entered the outbound buffer. Dropped counts the tuples that could not be buffered, as when the buffer or
+	// the disk was full. They were not acked, so their spouts can replay them.
 	Sent    int64 `json:"sent"`
 	Dropped int64 `json:"dropped"`
 	// SentBytes is the size of the sent tuples. Shed counts, by component/stream, the tuples that were acked and dropped on purpose.
 	SentBytes int64            `json:"sent_bytes"`
 	Shed      map[string]int64 `json:"shed,omitempty"`
-	// Waiting is the number of buffered bytes that the other site has not processed. Blocked means that senders have to wait.
+	// Waiting is the number of buffered bytes that the other site has not processed. Blocked means that this site's workers are held back,
+	// because a buffer or the disk is full or too many acks are outstanding.
 	Waiting int64 `json:"waiting_bytes"`
 	Blocked bool  `json:"blocked"`
-	// Congested means that a buffer on a cycle is full, so that all sites must stop the spouts that feed cycles.
+	// Congested means that a buffer on a cycle of bolts is full, so that all sites must stop the spouts that feed cycles to prevent a
+	// deadlock.
 	Congested bool `json:"congested,omitempty"`
-	// Received counts the tuples from the other site, and Repeated how often one of them failed or timed out.
+	// Received counts the tuples from the other site. Repeated counts their repeated deliveries, after a failure, a timeout or a lost
+	// connection to a worker.
 	Received int64 `json:"received"`
 	Repeated int64 `json:"repeated"`
-	// Abandoned counts the tuples that failed gust.topology.border.failures times.
+	// Abandoned counts the received tuples that were given up unprocessed. Either bolts failed them gust.topology.border.failures times, or
+	// they had to be fetched again and the sending gateway had shed or lost their batch.
 	Abandoned int64 `json:"abandoned"`
-	// Earlier is set only in a site's flow to itself, and lists the earlier versions of the topology whose tuples it may still have. The
-	// values are the bytes of the tuples that fit no input of this version.
+	// Earlier is set only in a site's flow to itself. Its keys are the ids of the topology's earlier versions whose tuples the site may
+	// still have. The values are the bytes of the tuples that fit no input of this version.
 	Earlier map[string]int64 `json:"earlier,omitempty"`
-	// Why is the reason why no tuples flow. It is empty if they do.
+	// Why says why buffered tuples cannot be sent, such as a broken connection or a full disk. It is empty if they flow.
 	Why string `json:"why,omitempty"`
 }
 
@@ -53,7 +58,7 @@ type Part struct {
 	Stale     bool   `json:"stale"`
 	// Condition is the member's report on its streams, windows and workers. It is out of date if Stale is set.
 	Condition Condition `json:"condition,omitzero"`
-	// Stats says how current this site's statistics of the member are. It is zero in this site's own part.
+	// Stats says how current this site's copy of the member's worker statistics is. It is zero in this site's own part.
 	Stats Heard `json:"stats,omitzero"`
 	// Refused is the reason why the member refuses its site part or a change to it.
 	Refused string `json:"refused,omitempty"`
@@ -70,7 +75,9 @@ type Part struct {
 	Copies map[int32]Replica `json:"copies,omitempty"`
 	// Awaits is the unreachable standby site for which the member's commits wait, or "" (Keeping.Awaits).
 	Awaits string `json:"awaits,omitempty"`
-	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.
+	// These fields show the progress of a slide, and are set only in this site's own part. Bringing means that a slide is announced. Copied
+	// is the placement version that announced it, once it is in its synchronous phase. Brought is the version that announced the last
+	// completed slide. Why explains the placement's last change.
 	Bringing bool   `json:"bringing,omitempty"`
 	Copied   string `json:"copied,omitempty"`
 	Brought  string `json:"brought,omitempty"`

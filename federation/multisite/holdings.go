@@ -20,22 +20,25 @@ type Holding struct {
 	// tasks that ran in site For.
 	Site string `json:"site"`
 	For  string `json:"for,omitempty"`
-	// Topology is a name, and Component a stateapi.Name.Component.
+	// Home, Topology and Component name the states' home site, topology name and stateapi.Name.Component. Tasks is the component's number
+	// of tasks.
 	Home      string `json:"home"`
 	Topology  string `json:"topology"`
 	Component string `json:"component"`
 	Tasks     int32  `json:"tasks"`
-	// Histories has the identity of each state, by the task's place in the component.
+	// Histories has an entry for each task whose state is held, by the task's index in the component. The value identifies the state's
+	// history, which tells unrelated states of one task apart.
 	Histories map[int32]uint64 `json:"histories"`
 	// Regional reports that a regional component has written the states, so that they have only the tuples of one region.
 	Regional bool `json:"regional,omitempty"`
 	// Removed reports that the site does not have these states, because they were explicitly removed.
 	Removed bool `json:"removed,omitempty"`
-	// Unreachable reports that the site has only records of these states, and cannot vouch for their data.
+	// Unreachable reports that the site has only replica-set records of these states, and cannot vouch for their data.
 	Unreachable bool `json:"unreachable,omitempty"`
 }
 
-// Rival is a replica in a gateway whose history the replica-set record of the task's current state does not account for.
+// Rival is a replica in a gateway whose history conflicts with the task's current state, according to its replica-set record. The current
+// state may not replace it.
 type Rival struct {
 	State string        `json:"state"`
 	Stamp replica.Stamp `json:"stamp"`
@@ -58,7 +61,7 @@ type holdingKey struct {
 	removed, unreachable, regional           bool
 }
 
-// Add adds one task to the holding that h names.
+// Add adds one task's state to the holding that has the same fields as h, apart from Histories.
 func (all Holdings) Add(h Holding, task int32, history uint64) {
 	k := holdingKey{h.Site, h.For, h.Home, h.Topology, h.Component, h.Tasks, h.Removed, h.Unreachable, h.Regional}
 	if all[k] == nil {
@@ -90,8 +93,9 @@ func (h Holding) Has(home string, d stateapi.Definition) bool {
 	return ok && h.Home == home && h.Topology == d.Topology && h.Component == d.Component && h.Tasks == d.Tasks
 }
 
-// HoldingsFor returns the holdings in own that concern a peer. They cover the states of the peer's topologies, the replicas kept for the
-// peer, and the states and removals of which the peer keeps replicas according to theirs, its last report.
+// HoldingsFor selects the holdings in own that this site reports to a peer. They cover the states of the peer's topologies, and the
+// replicas kept for the peer. They also cover the present or removed states of which the peer keeps replicas according to theirs, its last
+// report.
 func HoldingsFor(peer string, own, theirs []Holding) []Holding {
 	return slices.DeleteFunc(slices.Clone(own), func(h Holding) bool {
 		replicated := slices.ContainsFunc(theirs, func(t Holding) bool { return t.For == h.Site && t.Home == h.Home && t.Topology == h.Topology })
@@ -99,17 +103,19 @@ func HoldingsFor(peer string, own, theirs []Holding) []Holding {
 	})
 }
 
-// Submission is a topology that is about to be stored in its home site.
+// Submission describes a topology that is being submitted to its home site, for the check that no task starts empty while its keyed state
+// lies in another site.
 type Submission struct {
 	Home, Topology string
 	// Spans reports whether the topology has gust.topology.sites. Only then can its tasks fetch a replica from a gateway.
 	Spans bool
-	// DropsChanged reports whether states of another number of tasks are to be dropped.
+	// DropsChanged reports whether a component's existing states are to be dropped if its number of tasks has changed, so that they need
+	// not be found.
 	DropsChanged bool
 	// Sites returns the site of each task of a component, and nothing for a component that the topology lacks.
 	Sites func(component string) []string
-	// Regions has the sites of each regional component, like Placement.Regions. For a regional component, only the length of the result of
-	// Sites counts.
+	// Regions has the sites of each regional component, like Placement.Regions. For a regional component, the function Sites gives only the
+	// number of tasks.
 	Regions map[string][]string
 }
 
@@ -125,7 +131,7 @@ func (s Submission) Check(all []Holding) error {
 		if regional != h.Regional && len(sites) > 0 && !dropped && !h.isSupersededIn(all) {
 			return h.errOtherKind()
 		}
-		if regional || h.Regional { // A new region begins empty, and a removed region keeps its states.
+		if regional || h.Regional { // Regional states need no check of their site: a new region begins empty, and a removed one keeps its states.
 			continue
 		}
 		for i, site := range sites {
@@ -147,8 +153,8 @@ func (s Submission) Check(all []Holding) error {
 	return nil
 }
 
-// isSupersededIn reports whether h's component has both regional and divided states among all holdings. The component has then run as the
-// other kind since h was written, or h has lost its Regional mark in a restore.
+// isSupersededIn reports whether h's component has both regional and divided states among all holdings, so that h's kind is no reason to
+// refuse a submit. The component has then run as the other kind since h was written, or h has lost its Regional mark in a restore.
 func (h Holding) isSupersededIn(all []Holding) bool {
 	return slices.ContainsFunc(all, func(other Holding) bool { return other.Component == h.Component && other.Regional != h.Regional })
 }
@@ -166,7 +172,8 @@ func (h Holding) errOtherKind() error {
 		found, remedy, config.GustTopologyRegional, config.GustStateTakeStale)
 }
 
-// findsState reports whether a task finds a state in the site where it is to run. A replica counts only if no site has a primary, which is newer.
+// findsState reports whether a task would start from its existing state d in the site where it is to run. A replica in a gateway counts
+// only if no site's supervisors have the state, which would be newer.
 func (s Submission) findsState(all []Holding, d stateapi.Definition, site string, sameTasks bool) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return !h.Has(s.Home, d) })
 	if slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" }) {
@@ -175,7 +182,8 @@ func (s Submission) findsState(all []Holding, d stateapi.Definition, site string
 	return s.Spans && sameTasks && slices.ContainsFunc(all, func(h Holding) bool { return h.For == site })
 }
 
-// rescaledIn reports whether h has replicas from before a rescale, according to the other holdings of its topology.
+// rescaledIn reports whether h lists outdated replicas, because the site that they came from now has the component's states with another
+// number of tasks.
 func (h Holding) rescaledIn(all []Holding) bool {
 	return slices.ContainsFunc(all, func(p Holding) bool {
 		return p.For == "" && p.Site == h.For && p.Component == h.Component && p.Tasks != h.Tasks

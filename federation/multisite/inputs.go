@@ -24,7 +24,7 @@ type Input struct {
 	Grouping string `json:"grouping"`
 }
 
-// InputsOf returns the sorted inputs of the user's bolts. It leaves out the same streams as ReceiversOf.
+// InputsOf returns the sorted inputs of the user's bolts. It leaves out the streams of helper instances and of Storm's checkpoint spout.
 func InputsOf(user *storm.StormTopology) (inputs []Input) {
 	for id, bolt := range user.Bolts {
 		for stream, grouping := range bolt.Common.Inputs {

@@ -9,7 +9,7 @@ import "slices"
 // Location is where one task runs. A task of a divided component has one site, and a task of a regional component has all of that
 // component's regions, so only a site and a task id together identify a running task. The zero value is the location of a system task.
 type Location struct {
-	// Sites must not be modified.
+	// Sites has the sites that run the task. It may share memory with the placement, and must not be modified.
 	Sites    []string
 	Regional bool
 }
@@ -17,7 +17,8 @@ type Location struct {
 // Has reports whether the task runs in a site.
 func (l Location) Has(site string) bool { return slices.Contains(l.Sites, site) }
 
-// From returns the site in which the workers of a given site address the task. It is "" for a system task.
+// From returns the site to which the workers of a given site send the task's tuples: their own site if it runs the task, and otherwise the
+// task's first site. It is "" for a system task.
 func (l Location) From(site string) string {
 	switch {
 	case l.Has(site):

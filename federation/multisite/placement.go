@@ -16,16 +16,17 @@ import (
 )
 
 const (
-	// In gust.topology.sites, rest stands for all components that are not named, and labelMark begins a label.
+	// In gust.topology.sites, the key rest stands for all components that are not named. labelMark begins a label, which stands for the
+	// sites that gust.federation.labels lists for it.
 	rest      = "*"
 	labelMark = "@"
-	// maxMembers limits the number of a topology's sites, and maxWhy the length of a reason in bytes.
+	// maxMembers limits the number of a topology's sites, and maxWhy the bytes of the text that explains a placement (Placement.Why).
 	maxMembers = 256
 	maxWhy     = 2000
 )
 
 // Placement says where tasks run. Only the home changes it, or the home's standby if the home is lost. Two sites exchange tuples only while
-// their placements have the same Routes.
+// their placements have the same routing version.
 type Placement struct {
 	// Term counts the takeovers by the home's standby, and Number the home's changes. Term is compared first, so a takeover wins over the
 	// changes of a home that was cut off.
@@ -40,22 +41,23 @@ type Placement struct {
 	// Members is the sorted list of the home, its standby, and all sites that ever had a task. A site stays a member because it may still
 	// have buffered tuples.
 	Members []string `json:"members"`
-	// Had has, by member, a bit for each task that runs or ran there, and whose tuples the member may therefore have buffered. It is empty
-	// in the first placement.
+	// Had has, by member, a bit for each task that runs or ran there, so that gateways accept that task's buffered tuples from the member.
+	// It is empty in the first placement.
 	Had map[string][]byte `json:"had,omitempty"`
-	// Displaced has the tasks that have failed over, in ascending order.
+	// Displaced has the tasks that failovers have taken from their sites, in ascending order, so that an operator can bring them back.
 	Displaced []Displacement `json:"displaced,omitempty"`
 	// Deputy is the standby of the home site, or empty.
 	Deputy string `json:"deputy,omitempty"`
-	// Came records, by task, its last arrival in a site with keyed state. Standbys names, by member, the site that stores replicas of the
-	// member's states.
+	// Came records, by task, its last arrival in a site with keyed state, which says from which replicas its states start. Standbys names,
+	// by member, the site that stores replicas of the member's states.
 	Came     map[int32]Arrival `json:"came,omitempty"`
 	Standbys map[string]string `json:"standbys,omitempty"`
 	// Bringing is the announced slide, which waits for its states to be replicated. Brought is the version that announced the last
 	// completed slide.
 	Bringing *AnnouncedSlide `json:"bringing,omitempty"`
 	Brought  string          `json:"brought,omitempty"`
-	// If Quiet[0] is this placement's version, the routing of tuples has not changed since version Quiet[1].
+	// Quiet lets a placement keep an older routing version, so that borders need not restart. If Quiet[0] is this placement's version, the
+	// routing version is Quiet[1]. Otherwise Quiet is out of date, and is ignored.
 	Quiet [2]string `json:"quiet,omitzero"`
 	// Why explains the last change to operators.
 	Why string `json:"why,omitempty"`
@@ -176,7 +178,7 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 	return p.withRegions(first, conf)
 }
 
-// requestedSites has the sites of each key of gust.topology.sites.
+// requestedSites has the sites that gust.topology.sites asks for, by component id or "*", with its labels resolved.
 type requestedSites map[string][]string
 
 func requestedSitesOf(conf, site config.Conf) (all requestedSites, err error) {
@@ -200,8 +202,8 @@ func (w requestedSites) of(id string) []string {
 	return w[rest]
 }
 
-// Pinned returns a copy of conf whose gust.topology.sites puts components in the sites that the argument sites gives them. It skips a
-// component that the plan lacks, or that is divided and has fewer tasks than sites. site is the conf of the home site.
+// Pinned returns a copy of conf whose gust.topology.sites keeps components where the argument sites has them, such as where they run now.
+// It skips a component that the plan lacks, or that is divided and has fewer tasks than sites. site is the conf of the home site.
 func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
 	requested := maps.Clone(conf.Map(config.GustTopologySites))
 	for _, c := range p.Components {

@@ -23,15 +23,18 @@ type Plan struct {
 	Placement  Placement   `json:"placement"`
 	Shed       []Shed      `json:"shed,omitempty"`
 	Broadcasts []Broadcast `json:"broadcasts,omitempty"`
-	// TimeoutSecs is topology.message.timeout.secs, LeaseSecs gust.topology.lease.secs or 0.
+	// TimeoutSecs is topology.message.timeout.secs. LeaseSecs is how long a member keeps its site part running while the home is
+	// unreachable (gust.topology.lease.secs), or 0 for no limit.
 	TimeoutSecs int64 `json:"timeout_secs"`
 	LeaseSecs   int64 `json:"lease_secs,omitempty"`
-	// Pending and Failures are gust.topology.border.pending and .failures, or 0 if unset.
+	// Pending limits each task's unacked tuples from other sites (gust.topology.border.pending), and is 0 for an adaptive limit. Failures
+	// is how often bolts may fail one of these tuples before it is discarded (gust.topology.border.failures), or 0 for no limit.
 	Pending  int `json:"pending,omitempty"`
 	Failures int `json:"failures,omitempty"`
 	// MaxExpanded is the size in bytes to which a compressed tuple may expand, or 0 if the topology compresses none.
 	MaxExpanded int `json:"max_expanded,omitempty"`
-	// Dataflow says that the topology is a dataflow, so gateways carry its declared edges between sites in place of tuples.
+	// Dataflow says that the topology is a dataflow. Its tasks never change sites, and gateways carry the edges that its program declares
+	// between sites in place of Storm's tuples.
 	Dataflow bool `json:"dataflow,omitempty"`
 }
 
@@ -46,14 +49,15 @@ type Component struct {
 	Stateful bool `json:"stateful,omitempty"`
 	// KeepsFields says that gust.state.fields names fields of the component, which therefore has keyed state as soon as it runs.
 	KeepsFields bool `json:"keeps_fields,omitempty"`
-	// Inbox is set if the component is the outbox of a dataflow, and names the component that reads the outbox.
+	// Inbox is set if the component is an outbox, the sink that keeps a dataflow's records for another site. It names the source that reads
+	// the records there.
 	Inbox string `json:"inbox,omitempty"`
 }
 
 // Tasks returns the number of tasks.
 func (c Component) Tasks() int { return int(c.Last - c.First + 1) }
 
-// placeable is false for system components, all of whose tasks run in every site.
+// placeable reports whether the placement decides where the component runs. It is false for system components, which every site has.
 func (c Component) placeable() bool { return isPlaceable(c.ID) }
 
 func isPlaceable(id string) bool {
@@ -63,8 +67,8 @@ func isPlaceable(id string) bool {
 // Wanted reports whether a topology's conf asks for several sites.
 func Wanted(conf config.Conf) bool { return len(conf.Map(config.GustTopologySites)) > 0 }
 
-// NewPlan returns the plan, without a placement, of a system topology that includes the border's spout. The error is written for the
-// submitter.
+// NewPlan returns a topology's plan without a placement. system is the topology with its system components, including the spout in whose
+// name gateways start tuple trees. The error is written for the submitter.
 func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks) (p Plan, err error) {
 	if err := check(conf, system, len(tasks)); err != nil {
 		return p, err
@@ -75,7 +79,7 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 		MaxExpanded: topology.DecompressionLimit(conf, system), Dataflow: topology.StagesOf(system) != nil,
 	}
 	inboxes := topology.StageSetting(system, topology.InboxKey)
-	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // Nimbus refuses a malformed value.
+	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The error can be ignored, because Nimbus refuses a malformed value at the submit.
 	for i, id := range tasks {
 		if i == 0 || tasks[i-1] != id {
 			p.Components = append(p.Components, Component{
@@ -134,7 +138,8 @@ func (p Plan) TasksIn(site string) map[string]int {
 }
 
 // Divide splits executors where their tasks change sites, and groups them by site, for the assignment of the site here. System executors
-// run here, except that the gateway's executors are assigned to the first other member. The result is empty if this site runs no user task.
+// run here. The executors that the gateway plays are listed under the first other member, so that workers send their tuples to the gateway.
+// The result is empty if this site runs no user task.
 func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
 	by, at := map[string][]topology.Executor{}, p.Placement
 	if !at.Runs(here) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file compares two sites' views of the topologies that they share.
+// This file compares a peer's view with this site's records, and derives the steps that bring this site up to date.
 
 package multisite
 
@@ -13,43 +13,47 @@ import (
 
 // View is what one site reports to one peer. The maps are by topology id.
 type View struct {
-	// Offered has all topologies of this home of which the peer is a member. A topology that is missing has ended.
+	// Offered has the order of each topology whose home is the reporting site and of which the peer is a member. A topology that is missing
+	// has ended.
 	Offered map[string]Order `json:"offered,omitempty"`
-	// Revisions has the revisions of the offered topologies, unless they are 0.
+	// Revisions has the revision of each offered topology, unless it is 0. The peer fetches the blobs and credentials again when it rises.
 	Revisions map[string]int64 `json:"revisions,omitempty"`
-	// Replaced lists the earlier versions whose buffers the offered topologies take over.
+	// Replaced lists the ids of the earlier versions whose buffered tuples the offered topologies take over, so that the peer keeps these
+	// buffers when it kills an earlier version.
 	Replaced []string `json:"replaced,omitempty"`
-	// Upcoming lists the next versions of this home's topologies that the peer is to stage. Staged lists the peer's next versions that this
-	// site has staged.
+	// Upcoming lists the ids of the next versions of this home's topologies, whose files the peer is to fetch ahead of an update. Staged
+	// lists the peer's next versions whose files this site has fetched.
 	Upcoming []string `json:"upcoming,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
-	// Held has the peer's topologies that this site has admitted, and Refused the reason for each topology that this site has refused.
+	// Held has this site's current order for each of the peer's topologies that it has admitted. Refused has the reason for each topology
+	// that this site has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
-	// Drained has, for each admitted topology, the number of the order for which this site's workers have no tuple left (Record.Drained),
-	// unless it is 0.
+	// Drained tells the home that this site's workers have finished their tuples for an update. It has the number of the order that asked
+	// for that, for each admitted topology that is drained (Record.Drained).
 	Drained map[string]int64 `json:"drained,omitempty"`
 	// Inheriting lists the admitted topologies for which this site can pass buffers and keyed states on to a next version
 	// (Record.Inherits).
 	Inheriting []string `json:"inheriting,omitempty"`
 	// Troubles says, for each admitted topology whose new version is unhealthy in this site, what is wrong (Record.Trouble).
 	Troubles map[string]Trouble `json:"troubles,omitempty"`
-	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
-	// Record.Keyed.
+	// These maps cover all topologies of which both sites are members. They have the reporting site's placement, its traffic, the
+	// components that have keyed state there, and the status of its replication between sites.
 	Placements map[string]Placement `json:"placements,omitempty"`
 	Flows      map[string][]Flow    `json:"flows,omitempty"`
 	Keyed      map[string][]string  `json:"keyed,omitempty"`
 	Keeping    map[string]Keeping   `json:"keeping,omitempty"`
 	Terms      Terms                `json:"terms"`
-	// Conditions covers the same topologies as Flows.
+	// Conditions has the reporting site's report on its streams, windows and workers, for each topology of which both sites are members.
 	Conditions map[string]Condition `json:"conditions,omitempty"`
-	// Holdings are the keyed states that concern the other site; see HoldingsFor. Without HoldingsKnown, an empty list says nothing.
+	// Holdings lists the reporting site's keyed states and replicas that concern the peer, which checks submits against them (HoldingsFor).
+	// An empty list means "none" only if HoldingsKnown is set.
 	Holdings      []Holding `json:"holdings,omitempty"`
 	HoldingsKnown bool      `json:"holdings_known,omitempty"`
 }
 
-// Protocol numbers what this release can do for multi-site topologies. RegionsProtocol has brought regional components, the settings of
-// Kafka spouts, and the transfer of a version's files before its switch.
+// Protocol is the level of multi-site features that this release reports to its peers. The level RegionsProtocol added regional components,
+// the settings of Kafka spouts, and the staging of versions.
 const (
 	RegionsProtocol = 1
 	Protocol        = RegionsProtocol
@@ -57,23 +61,27 @@ const (
 
 // Terms are what a site offers to one peer.
 type Terms struct {
-	// Protocol is the value of the constant Protocol in the site's gateway. It is 0 if that gateway, or a gateway that has relayed the
-	// terms, runs gust 0.5.0 or older.
+	// Protocol is the level of multi-site features that the site's gateway supports. It is 0 if that gateway, or a gateway that has relayed
+	// the terms, runs gust 0.5.0 or older.
 	Protocol int `json:"protocol,omitempty"`
-	// Run means that the site runs the peer's topologies. Standby is the site's gust.site.standby.
+	// Run means that the site is willing to run the peer's topologies. Standby is the site that takes over its tasks if it fails
+	// (gust.site.standby).
 	Run     bool   `json:"run"`
 	Standby string `json:"standby,omitempty"`
-	// Workers is the peer's quota of workers, or 0 if it has none.
+	// Workers is the number of workers that the peer's topologies may use in the site, or 0 for no limit.
 	Workers int `json:"workers,omitempty"`
-	// Slots is the number of free slots. It is reported only while the site has a site part without tasks, and knows the number.
+	// Slots is the site's number of free worker slots. It is reported only while the site has a site part without tasks, and knows the
+	// number.
 	Slots *int `json:"free_slots,omitempty"`
-	// Room is nil unless the site schedules by resources and knows its free memory and CPU.
+	// Room is the site's free memory and CPU, against which the peer checks a slide. It is nil unless the site schedules by resources and
+	// knows both.
 	Room *Room `json:"room,omitempty"`
-	// Spare is the additional load in cores that the site accepts under its contract with the peer, at Price for each core.
+	// Spare is the additional load in cores that the site would take from the peer when sites balance their load. Price is what it asks for
+	// each core under their contract.
 	Spare float64 `json:"spare_cores"`
 	Price float64 `json:"price"`
-	// TakeoverSecs is how long the site may be unreachable while a standby gateway replaces the active one. It is 0 in a site with one
-	// gateway.
+	// TakeoverSecs is how long the site may be unreachable while a standby gateway replaces the active one. Peers delay its failover by
+	// that time. It is 0 in a site with one gateway.
 	TakeoverSecs int `json:"takeover_secs,omitempty"`
 	// Mirrors means that the site has a standby gateway configured, and runs a release that mirrors the active gateway's disk.
 	Mirrors bool `json:"mirrors,omitempty"`
@@ -128,14 +136,14 @@ type Verb string
 const (
 	Admit  Verb = "admit"  // fetch the site part and run it
 	Renew  Verb = "renew"  // fetch the blobs and credentials that have changed
-	Stage  Verb = "stage"  // fetch the files of an upcoming version
-	Obey   Verb = "obey"   // adopt the order
-	Follow Verb = "follow" // adopt the placement
+	Stage  Verb = "stage"  // fetch the files of a topology's next version ahead of the update
+	Obey   Verb = "obey"   // adopt the peer's order, such as a kill or a deactivation
+	Follow Verb = "follow" // adopt the peer's newer placement
 	Note   Verb = "note"   // remember which components have keyed state at the peer
-	Place  Verb = "place"  // store the result of Record.Next; no peer is involved
+	Place  Verb = "place"  // store the home's next automatic placement (Record.Next); no peer is involved
 	Forget Verb = "forget" // delete the record of a site part that has ended
 
-	RecordNotice Verb = "record" // add the notice to the site's events; no peer or topology is involved
+	RecordNotice Verb = "record" // add Step.Notice to the site's events; no peer or topology is involved
 )
 
 // Notice is an event that a gateway asks its Nimbus to record.
@@ -152,11 +160,11 @@ type Step struct {
 	Peer  string `json:"peer"`
 	ID    string `json:"id"`
 	Order Order  `json:"order"`
-	// Placement is the peer's placement in a Follow, and the next placement in a Place.
+	// Placement is the peer's placement in a Follow step, and the home's next placement in a Place step.
 	Placement Placement `json:"placement,omitzero"`
 	// Keyed is set in a Note step, and lists the components that have keyed state at the peer.
 	Keyed []string `json:"keyed,omitempty"`
-	// Notice is the event of a RecordNotice.
+	// Notice is the event that a RecordNotice step adds to the site's events.
 	Notice Notice `json:"notice,omitzero"`
 }
 
@@ -182,11 +190,11 @@ func Reconcile(here, peer string, records []Record, theirs View, mayGiveOrders b
 		case member && mayGiveOrders && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
 			step(Obey, s.ID, theirs.Held[s.ID])
 		case s.Home != peer:
-		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // after an expired lease, it is admitted again
+		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // After an expired lease, this lets the site part be admitted again.
 			step(Forget, s.ID, Order{})
 		case s.Ended:
 		case !offered && s.Order.Kill == nil:
-			// Its home has removed it, so the wait of the kill is over.
+			// The home no longer offers the topology, so it has removed it. Kill the site part without a wait.
 			end := endedFor(peer)
 			end.Replaced = slices.Contains(theirs.Replaced, s.ID)
 			step(Obey, s.ID, end)
@@ -204,8 +212,8 @@ func Reconcile(here, peer string, records []Record, theirs View, mayGiveOrders b
 	return steps
 }
 
-// endedFor returns the kill order that a member gives its own site part on behalf of the home. The order has no number, and the home does
-// not obey it.
+// endedFor returns the kill order that a member gives its own site part on behalf of the home, when the lease has expired or the home has
+// removed the topology. The order has no number, and the home does not obey it.
 func endedFor(home string) Order {
 	return Order{Site: home, Kill: &storm.KillOptions{WaitSecs: new(int32)}}
 }

@@ -20,8 +20,8 @@ const NodePrefix = "site:"
 // IsSiteNode reports whether a node of an assignment stands for another site instead of a supervisor.
 func IsSiteNode(node string) bool { return strings.HasPrefix(node, NodePrefix) }
 
-// Description is the version of what a Record says about its topology's code: the fields Cycles, Receivers and Windows. A release that adds
-// to this description raises it.
+// Description is the version of the analysis that fills in a Record's Cycles, Receivers and Windows. A release that adds to the analysis
+// raises it, so that older records are analyzed again.
 const Description = 1
 
 // Record is one site's record of a multi-site topology.
@@ -33,7 +33,8 @@ type Record struct {
 	// Host and Ports are where this site's workers reach their gateway. Ports is by member, and members may share a port.
 	Host  string         `json:"host"`
 	Ports map[string]int `json:"ports"`
-	// Relocated is set once Host has changed while the topology runs.
+	// Relocated is set once the gateway's host has changed while the topology runs. Assignments then name the host in their nodes, so that
+	// workers connect again (NodeOf).
 	Relocated bool `json:"relocated,omitempty"`
 	// Authenticated and Encrypted say whether this site's workers use Netty's authentication and TLS, as the gateway then must.
 	Authenticated bool `json:"authenticated,omitempty"`
@@ -41,42 +42,48 @@ type Record struct {
 	// Keyed lists, by member, the components that have keyed state there, as the member last reported. A Go or Python component appears
 	// only once it has opened a state.
 	Keyed map[string][]string `json:"keyed,omitempty"`
-	// Revision counts the home's changes to the topology's blobs and credentials. In a member, it is the revision of the last delivery, and
-	// Bytes is the size of the delivered files.
+	// Revision counts the home's changes to the topology's blobs and credentials. In a member, it is the revision that was last fetched
+	// from the home, and Bytes is the size of the fetched files.
 	Revision int64 `json:"revision,omitempty"`
 	Bytes    int64 `json:"bytes,omitempty"`
 	// Name and Owner identify the topology's keyed states in this site. Copy says how the states are replicated to this site's standby.
 	Name  string          `json:"name,omitempty"`
 	Owner string          `json:"owner,omitempty"`
 	Copy  ReplicationMode `json:"copy,omitempty"`
-	// Answered is the last slide with a Request that this site has stored.
+	// Answered has the id and the result of the last slide request with an id (Slide.Request), so that a repeated request gets the same
+	// answer.
 	Answered *Answered `json:"answered,omitempty"`
-	// Drained is the Number of the order for which this site's workers have no tuple left; see Order.Draining.
+	// Drained is set once this site's workers have finished their tuples for an update. It is the Number of the order that asked for that
+	// (Order.Draining).
 	Drained int64 `json:"drained,omitempty"`
-	// Judged is set in a member while it watches its workers for the home's verdict on an update. Trouble is the fault that the member has
-	// found.
+	// Judged is set in a member while the home has not yet decided whether an update has succeeded. The member watches its workers
+	// meanwhile, and Trouble is the fault that it has found.
 	Judged  bool    `json:"judged,omitempty"`
 	Trouble Trouble `json:"trouble,omitzero"`
-	// Versions is set in a member, and is the SitePart.Versions with which it has admitted the topology.
+	// Versions is set in a member, and is the topology's history of updates as the home sent it with the site part.
 	Versions []Version `json:"versions,omitempty"`
-	// Trusted is gust.topology.trusted.sites in the home. A Nimbus up to gust 0.4.0 leaves it empty.
+	// Trusted is set in the home, and lists the sites that get the topology's credentials (gust.topology.trusted.sites). A Nimbus up to
+	// gust 0.4.0 leaves it empty.
 	Trusted []string `json:"trusted,omitempty"`
-	// Cycles has the topology's cycles. A Nimbus up to gust 0.3.0 leaves it empty.
+	// Cycles has the cycles among the topology's bolts, which borders must keep from deadlocking. A Nimbus up to gust 0.3.0 leaves it
+	// empty.
 	Cycles []Cycle `json:"cycles,omitempty"`
-	// Receivers has the bolts that subscribe to each of the user's components. A Nimbus up to gust 0.5.0 leaves it empty.
+	// Receivers has the bolts that subscribe to each of the user's components, by which a border finds the queues that its tuples pass. A
+	// Nimbus up to gust 0.5.0 leaves it empty.
 	Receivers map[string][]string `json:"receivers,omitempty"`
-	// Windows has the topology's time windows. Described is the value of Description in the Nimbus that has filled in Cycles, Receivers and
-	// Windows.
+	// Windows has the topology's time windows. Described is the version of the analysis that has filled in Cycles, Receivers and Windows
+	// (Description), so that a newer Nimbus knows when to repeat it.
 	Windows   Windows `json:"windows,omitzero"`
 	Described int     `json:"described,omitempty"`
 	// Faults is set in a member, and has the problems that keep its workers from running.
 	Faults []Fault `json:"faults,omitempty"`
-	// Succession is set if the topology has replaced an earlier version. Conversion is set in a member until it has fitted its keyed states
-	// to the new version. Inherits says that this site's Nimbus knows both fields, which a Nimbus up to gust 0.3.0 does not.
+	// Succession is set if the topology has replaced an earlier version, whose buffered tuples it takes over. Conversion is set in a member
+	// until it has fitted its keyed states to the new version. Inherits says that this site's Nimbus supports both, which a Nimbus up to
+	// gust 0.3.0 does not.
 	Succession *Succession `json:"succession,omitempty"`
 	Conversion *Conversion `json:"conversion,omitempty"`
 	Inherits   bool        `json:"inherits,omitempty"`
-	// Upcoming is set in the home while an update is being prepared.
+	// Upcoming is set in the home while an update is being prepared, and names the next version, which its members are to stage.
 	Upcoming *Upcoming `json:"upcoming,omitempty"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
@@ -110,7 +117,8 @@ type Order struct {
 
 	Active bool               `json:"active"`
 	Kill   *storm.KillOptions `json:"kill,omitempty"`
-	// Replaced accompanies a member's Kill if another version takes over the topology's buffers.
+	// Replaced accompanies a member's Kill if the next version of the topology takes over its buffered tuples, which must therefore be
+	// kept.
 	Replaced bool `json:"replaced,omitempty"`
 	// Draining means that the spouts are deactivated for an update, and that the members report when their tuples are done.
 	Draining bool `json:"draining,omitempty"`
@@ -128,9 +136,9 @@ func (o Order) Overrides(old Order) bool {
 	return cmp.Or(cmp.Compare(o.Number, old.Number), cmp.Compare(o.Site, old.Site)) > 0
 }
 
-// NoteSubmitted records in a conf that is about to be stored what Shipped could not tell otherwise: that the submitter has chosen the
-// replication to a standby site, although the home's own conf may have the same value. Some clients submit their whole storm.yaml, so
-// a "none" that the home has too must not turn off the replication of other sites.
+// NoteSubmitted marks in a conf that is about to be stored whether the submitter has asked for replication to a standby site
+// (gust.state.standby). The setting then reaches the other sites even if the home's own conf has the same value. A "none" is not marked,
+// because some clients submit their whole storm.yaml, and the home's "none" must not turn off the replication of other sites.
 func NoteSubmitted(stored, submitted config.Conf) {
 	delete(stored, config.GustStateStandbySubmitted)
 	if ReplicationModeOf(submitted) != "" {
@@ -138,14 +146,15 @@ func NoteSubmitted(stored, submitted config.Conf) {
 	}
 }
 
-// Shipped returns the part of a stored conf that belongs to the topology. A stored conf includes the whole conf of its Nimbus, with
-// addresses, directories and secrets that must neither leave a site nor be set from outside. site is the conf of that Nimbus, or nil if
-// stored came from another site.
+// Shipped returns the part of a stored conf that belongs to the topology, and so may travel between sites. A stored conf includes the whole
+// conf of its Nimbus, with addresses, directories and secrets that must neither leave a site nor be set from outside. site is the conf of
+// that Nimbus, or nil if stored came from another site.
 func Shipped(stored, site config.Conf) config.Conf {
 	under := func(key string, prefixes ...string) bool {
 		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(key, p) })
 	}
-	// This key affects the task ids. If it were missing, a worker would take it from its own storm.yaml.
+	// Always send the list of metrics consumers, which affects the task ids. If it were missing, a worker would take it from its own
+	// storm.yaml.
 	shipped := config.Conf{config.TopologyMetricsConsumerRegister: []any{}}
 	for key, value := range stored {
 		own, isOwn := site[key]
@@ -155,7 +164,7 @@ func Shipped(stored, site config.Conf) config.Conf {
 		case key == config.GustStateStandbySubmitted, under(key, config.GustTopologySiteConf):
 		case key == config.GustStateStandby && stored.Bool(config.GustStateStandbySubmitted, false):
 			shipped[key] = value
-		case isOwn && config.IsSecret(key): // even if the site has changed the secret since the submit
+		case isOwn && config.IsSecret(key): // a secret key of the site's conf stays in the site, even if its value has changed since the submit
 		case isOwn && reflect.DeepEqual(own, value) &&
 			(!under(key, "topology.", "gust.topology.", config.GustShed) ||
 				under(key, config.TopologyEnvironment, config.TopologyWorkerChildopts, config.TopologyClasspath)):

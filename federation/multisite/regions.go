@@ -30,10 +30,10 @@ func isListedRegional(conf config.Conf, id string) bool {
 	return slices.Contains(listed, id) || slices.Contains(listed, strings.TrimSuffix(id, topology.HelpersSuffix))
 }
 
-// BroadcastStreams returns the streams of a submitted topology that lead from a divided component to a regional bolt with several regions.
-// site is the conf of the home site.
+// BroadcastStreams returns the streams of a submitted topology that gateways must copy to regions: the streams from a divided component to
+// a regional bolt with several regions. site is the conf of the home site.
 func BroadcastStreams(conf, site config.Conf, user *storm.StormTopology) (streams []storm.GlobalStreamId) {
-	requested, _ := requestedSitesOf(conf, site) // FirstPlacement reports the error.
+	requested, _ := requestedSitesOf(conf, site) // The error can be ignored here, because FirstPlacement reports it.
 	for _, in := range InputsOf(user) {
 		enters := isListedRegional(conf, in.To) && !isListedRegional(conf, in.From)
 		stream := storm.GlobalStreamId{ComponentId: in.From, StreamId: in.Stream}
@@ -44,7 +44,8 @@ func BroadcastStreams(conf, site config.Conf, user *storm.StormTopology) (stream
 	return streams
 }
 
-// broadcastsOf returns the inputs with an all grouping whose streams topology.BroadcastID reads too.
+// broadcastsOf returns the inputs whose tuples gateways copy to regions: the inputs with an all grouping whose streams the gateway's bolt
+// topology.BroadcastID reads too.
 func broadcastsOf(system *storm.StormTopology) (all []Broadcast) {
 	copier := system.Bolts[topology.BroadcastID]
 	if copier == nil {
@@ -166,7 +167,8 @@ func (p Plan) checkBroadcast(in Input) error {
 		return fmt.Errorf("the regional bolt %s reads %s with the grouping %s, which chooses no region; only an all grouping can lead into regions, "+
 			"so add %[2]s to %[4]s, or remove %[1]s from it", in.To, in.From, in.Grouping, config.GustTopologyRegional)
 	}
-	// A rollback keeps the code of its version, but may have to give it the sites of the running version.
+	// The stored topology fixes which streams are copied to regions. After a rollback, it may have to run in the sites of the newer
+	// version, and no longer fit them.
 	copied := slices.Contains(p.Broadcasts, Broadcast{From: in.From, Stream: in.Stream, To: in.To})
 	lacksCopies := !copied && len(p.Placement.Regions[in.To]) > 1
 	lacksGateway := copied && len(p.Placement.Members) == 1

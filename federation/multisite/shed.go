@@ -19,11 +19,11 @@ type Policy string
 const (
 	Newest Policy = "newest" // drop the arriving tuples
 	Oldest Policy = "oldest" // drop the tuples that have waited longest
-	Random Policy = "random" // drop a fraction of the arriving tuples, which grows from none at half the buffer's size to all
+	Random Policy = "random" // drop a fraction of the arriving tuples, from none at a half-full buffer to all at a full one
 	Window Policy = "window" // drop either all or none of the tuples that arrive within one second
 )
 
-// Shed is an entry of gust.shed.
+// Shed is an entry of gust.shed, which lets a border drop the tuples of one stream by a policy when its buffer is full.
 type Shed struct {
 	Component string `json:"component"`
 	Stream    string `json:"stream"`

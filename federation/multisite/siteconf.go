@@ -28,13 +28,13 @@ func varyingKeys() []string {
 	}
 }
 
-// entryOf returns the keys that gust.topology.site.conf has for a site.
+// entryOf returns the conf values that a topology sets for one site only, in gust.topology.site.conf.
 func entryOf(conf config.Conf, site string) config.Conf {
 	return config.Conf(conf.Map(config.GustTopologySiteConf)).Map(site)
 }
 
-// CheckSiteConf refuses a gust.topology.site.conf that would not take effect. sites are the home and its peers, and kafkaSpouts is
-// kafkaspout.In of the topology.
+// CheckSiteConf refuses per-site conf values (gust.topology.site.conf) that would not take effect. sites are the home and its peers, and
+// kafkaSpouts are the ids of the topology's Kafka spouts.
 func CheckSiteConf(conf config.Conf, sites, kafkaSpouts []string) error {
 	entries := config.Conf(conf.Map(config.GustTopologySiteConf))
 	for _, site := range entries.Keys() {
@@ -67,7 +67,8 @@ func checkEntry(entry config.Conf, kafkaSpouts []string) error {
 	return cmp.Or(config.ValidateTopology(entry), config.ValidateOwn(entry), kafkaspout.Check(entry.Map(config.GustKafkaSpouts), kafkaSpouts))
 }
 
-// withEntry returns a copy of a conf with the keys of one site. The properties of Kafka spouts add up, and other values are replaced.
+// withEntry returns a copy of a conf with one site's own values applied. The properties of Kafka spouts are merged, and other values are
+// replaced.
 func withEntry(conf, entry config.Conf) config.Conf {
 	next := config.Merge(conf, entry)
 	if entry.Has(config.GustKafkaSpouts) {
@@ -76,8 +77,8 @@ func withEntry(conf, entry config.Conf) config.Conf {
 	return next
 }
 
-// OwnKafkaSettings returns the gust.kafka.spouts of a submitted conf. Some clients submit their whole storm.yaml, so a value that the
-// site's conf has too is the site's.
+// OwnKafkaSettings returns the Kafka settings that the submitter has chosen (gust.kafka.spouts). It returns nil if they equal the site's,
+// because some clients submit their whole storm.yaml.
 func OwnKafkaSettings(submitted, site config.Conf) config.Conf {
 	if reflect.DeepEqual(submitted[config.GustKafkaSpouts], site[config.GustKafkaSpouts]) {
 		return nil
@@ -86,7 +87,8 @@ func OwnKafkaSettings(submitted, site config.Conf) config.Conf {
 }
 
 // ConfAtHome returns a submitted conf with the home site's entry of gust.topology.site.conf applied. site is the home's own conf. The
-// result also records the replaced values, each as a list that is empty if the key was not set.
+// result also records the replaced values, from which the other members' confs are computed. Each is a list that is empty if the key was
+// not set.
 func ConfAtHome(submitted, site config.Conf) config.Conf {
 	common := config.Merge(submitted, nil)
 	delete(common, config.GustTopologySiteConfReplaced)
@@ -95,7 +97,7 @@ func ConfAtHome(submitted, site config.Conf) config.Conf {
 	}
 	entry := entryOf(config.Merge(site, common), site.String(config.GustSiteName, ""))
 	keys := entry.Keys()
-	if Wanted(config.Merge(site, common)) && site.Has(config.GustKafkaSpouts) { // SetKafkaSettings adds the site's settings.
+	if Wanted(config.Merge(site, common)) && site.Has(config.GustKafkaSpouts) { // The home's Kafka settings are added later, and must not reach other sites.
 		keys = append(keys, config.GustKafkaSpouts)
 	}
 	replaced := map[string]any{}
@@ -122,8 +124,8 @@ func SetKafkaSettings(stored, site, own config.Conf, kafkaSpouts []string) {
 	}
 }
 
-// ShippedTo returns the conf that the home sends to one member: the result of Shipped, with that member's entry of gust.topology.site.conf
-// applied and without the values of any other site. site is the home's own conf.
+// ShippedTo returns the conf that the home sends to one member. It has the topology's own keys (Shipped) with that member's entry of
+// gust.topology.site.conf applied, and no values of any other site. site is the home's own conf.
 func ShippedTo(member string, stored, site config.Conf) config.Conf {
 	common := maps.Clone(stored)
 	for key, noted := range stored.Map(config.GustTopologySiteConfReplaced) {

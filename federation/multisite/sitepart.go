@@ -12,40 +12,45 @@ import (
 	"github.com/gust-stream/gust/thrift/extension"
 )
 
-// The indexes of a site part's files. The blobs that the topology names follow, in ascending order of their keys.
+// These are the indexes in SitePart.Files of the serialized topology, its JAR and the first blob. The blobs that the topology names are in
+// ascending order of their keys.
 const (
 	CodeFile = iota
 	JarFile
 	FirstBlob
 )
 
-// The limits of a site part.
+// These limits bound what a home may send to a member as one site part.
 const (
 	// MaxBlobs is the number of blobs that a multi-site topology may name.
 	MaxBlobs = 500
-	// MaxText limits the JSON and the serialized topology, and MaxFile each other file, in bytes.
+	// MaxText limits the bytes of a site part's JSON and of its serialized topology, and MaxFile the bytes of each of its other files.
 	MaxText = 64 << 20
 	MaxFile = 2 << 30
 )
 
 // SitePart is a topology as its home sends it to one member.
 type SitePart struct {
-	// Conf is the normalized conf, filtered by Shipped.
+	// Conf is the topology's conf without the home's own settings, such as its addresses and secrets (Shipped).
 	Conf json.RawMessage `json:"conf"`
 	// The member must compute the same Plan, or the workers of the two sites would not understand each other.
 	Plan   Plan `json:"plan"`
 	Active bool `json:"active"`
-	// Judged means that the topology is a new version on which the home has no verdict yet.
+	// Judged means that the topology is a new version, and the home has not yet decided whether the update has succeeded. The member then
+	// reports faults of its workers.
 	Judged bool `json:"judged,omitempty"`
-	// Versions is the topology's history, and is empty if the topology has never been updated.
+	// Versions is the topology's history of updates, and is empty if it has never been updated.
 	Versions []Version `json:"versions,omitempty"`
-	// The member copies Succession and Conversion into its Record.
+	// Succession and Conversion tell the member how to take over the buffered tuples and the keyed states of earlier versions. It copies
+	// both into its Record.
 	Succession *Succession `json:"succession,omitempty"`
 	Conversion *Conversion `json:"conversion,omitempty"`
-	// Revision is the home's Record.Revision. Files and Credentials are at least as new as that revision.
+	// Revision counts the home's changes to the topology's blobs and credentials (Record.Revision). Files and Credentials are at least as
+	// new as that revision.
 	Revision int64  `json:"revision"`
 	Files    []File `json:"files"`
-	// Digests has the SHA-256 of each file, in hexadecimal. It is empty if the home runs gust 0.5.0 or older.
+	// Digests has the SHA-256 of each file in hexadecimal, so that a member need not fetch a file that it already has. It is empty if the
+	// home runs gust 0.5.0 or older.
 	Digests []string `json:"digests,omitempty"`
 	// User is the topology's owner in its home. It is "" if the submitter was not authenticated, or if the home runs gust 0.2.0 or older.
 	User string `json:"user,omitempty"`
@@ -79,14 +84,14 @@ func SitePartCall() extension.Method[Proved[Addressee], Parcel] {
 	return extension.Bind[Proved[Addressee], Parcel](extension.PackSitePart)
 }
 
-// Addressee names a topology by its id, and a member.
+// Addressee says which site part the home's Nimbus is to prepare: the topology's id, and the member that gets the part.
 type Addressee struct {
 	ID   string `json:"id"`
 	Site string `json:"site"`
 }
 
-// Parcel says where a prepared site part is. Its JSON has Size bytes and is read from the blob download Session. Its files are the blobs in
-// Keys.
+// Parcel tells the home's gateway where to download a prepared site part from its Nimbus. The part's JSON has Size bytes, and is read
+// through the blob download whose id is Session. Its files are the blobs in Keys.
 type Parcel struct {
 	Session string   `json:"session"`
 	Size    int64    `json:"size"`
@@ -99,14 +104,16 @@ func DeliveryCall() extension.Method[Proved[Delivery], map[int]int64] {
 	return extension.Bind[Proved[Delivery], map[int]int64](extension.DeliverSitePart)
 }
 
-// Delivery says where in Nimbus's inbox the JSON of a site part is, and the files that have arrived so far.
+// Delivery tells a member's Nimbus where in its inbox the gateway has uploaded a site part of the home Peer. Share is the part's JSON, and
+// Files has the files that have arrived so far, by index.
 type Delivery struct {
 	Peer  string         `json:"peer"`
 	ID    string         `json:"id"`
 	Share string         `json:"share"`
 	Files map[int]string `json:"files"`
-	// Staged takes the place of Share for an upcoming version, which an older Nimbus therefore refuses instead of running it.
+	// Staged has the location of the site part's JSON, in place of Share, if the version is only to be staged. An older Nimbus therefore
+	// refuses that version instead of running it.
 	Staged string `json:"staged,omitempty"`
-	// Over ends the delivery, and only removes these files.
+	// Over ends the delivery. Nimbus then admits nothing, and only removes the uploaded files from its inbox.
 	Over bool `json:"over,omitempty"`
 }

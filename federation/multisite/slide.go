@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file computes the placement for a slide, a split or a failover, and decides which peers' placements a site adopts.
+// This file computes the placement for a slide of all or some of a component's tasks or for a failover, and decides which peers' placements
+// a site adopts.
 
 package multisite
 
@@ -18,16 +19,17 @@ import (
 
 // Slide is a request to transfer tasks to another site.
 type Slide struct {
-	// Topology is a name, with or without its home, or an id.
+	// Topology is the topology's name, with or without its home site, or its id.
 	Topology string `json:"topology"`
-	// An empty Component selects all components, and an empty From all sites but To. At least one of the two must be set.
+	// The slide moves the tasks of Component from the site From to the site To. An empty Component selects all components, and an empty
+	// From all sites but To. At least one of the two must be set.
 	Component string `json:"component,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to"`
 	// If Tasks is above 0, the slide is a split: only this many tasks move. The tasks that a failover has taken from To come first, and
 	// then the tasks with the highest ids.
 	Tasks int `json:"tasks,omitempty"`
-	// Why is the reason that gust events shows, as a clause.
+	// Why is the reason for the slide, as a clause that the command gust events shows.
 	Why string `json:"why,omitempty"`
 	// Failover is set by a gateway that has found From lost. A slide from a site that Nimbus knows to be unreachable is a failover too.
 	Failover bool `json:"failover,omitempty"`
@@ -36,14 +38,16 @@ type Slide struct {
 	// Request, if set, identifies the request. Nimbus answers a repetition of the last request that it has stored with the same result, so
 	// a client that has lost the answer may ask the next leader.
 	Request string `json:"request,omitempty"`
-	// GatewayTerm is set by an elected gateway. Nimbus refuses the request if another gateway has been elected since.
+	// GatewayTerm identifies the election that made the requesting gateway the active one, if it was elected. Nimbus refuses the request if
+	// another gateway has been elected since.
 	GatewayTerm uint64 `json:"gateway_term,omitempty"`
 
-	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
+	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas of keyed state in the target site, by task.
+	// Nimbus fills both in, and they decide whether tasks can fail over with their states.
 	Away   []string          `json:"-"`
 	Copies map[int32]Replica `json:"-"`
-	// NoRoom is set by Nimbus if its quota does not let the home's standby take over. The standby then still ends a slide that the home has
-	// begun.
+	// NoRoom is set by the Nimbus of the home's standby if its quota of workers does not let it take over the home's tasks. The standby
+	// then still ends a slide that the home has begun.
 	NoRoom bool `json:"-"`
 }
 
@@ -53,7 +57,7 @@ type Slid struct {
 	Placement Placement `json:"placement"`
 }
 
-// Answered is the placement that a Slide with a Request has led to.
+// Answered pairs the id of a slide request with the placement that it has led to, so that a repeated request gets the same result.
 type Answered struct {
 	Request   string    `json:"request"`
 	Placement Placement `json:"placement"`
@@ -202,8 +206,8 @@ func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	return next, true
 }
 
-// maxAhead limits how far a takeover's version may be ahead of the version that this site knows, so that the standby cannot exhaust the
-// counters.
+// maxAhead limits how far the Term and Number of a takeover's placement may be ahead of the placement that this site knows, so that the
+// home's standby cannot exhaust these counters.
 const maxAhead = 1 << 10
 
 // isPlausibleTakeover reports whether a placement can be the result of a takeover. The check is partial, because the takeover may build on changes of

@@ -22,12 +22,12 @@ type Upcoming struct {
 // Includes reports whether a site is to stage the version. u may be nil.
 func (u *Upcoming) Includes(site string) bool { return u != nil && slices.Contains(u.Members, site) }
 
-// Staging is how far a site is with an upcoming version.
+// Staging says whether one site has fetched the files of a topology's next version.
 type Staging struct {
 	ID   string `json:"id"`
 	Site string `json:"site"`
 	Done bool   `json:"done,omitempty"`
-	// Refused is why the last attempt has failed.
+	// Refused is why the site's last attempt to stage the version has failed.
 	Refused string `json:"refused,omitempty"`
 }
 

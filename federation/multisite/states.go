@@ -28,7 +28,7 @@ var ErrNoState = errors.New("no keyed state")
 // ReplicationMode says how a site's keyed states are replicated to its standby.
 type ReplicationMode string
 
-// The values of gust.state.standby; none is "".
+// These are the values of gust.state.standby that replicate keyed state to the standby site. The value none is the empty mode.
 const (
 	Lag  ReplicationMode = "lag"  // commits wait for the replica as long as it keeps up
 	Wait ReplicationMode = "wait" // commits always wait for the replica
@@ -52,14 +52,14 @@ type Arrival struct {
 	States []string `json:"states,omitempty"`
 }
 
-// AnnouncedSlide is a slide whose tasks wait until their keyed states are replicated to the site To. Sites and Why are the values for the
-// placement that will complete the slide. During the initial replication, which can be long, the replicas may lag. Only in the short
-// synchronous phase do commits depend on the target site. The package comment lists the steps.
+// AnnouncedSlide is a slide whose tasks keep running in their old sites until their keyed states are replicated to the site To. Sites and
+// Why are the values for the placement that will complete the slide. During the initial replication, which can be long, the replicas may
+// lag. Only in the short synchronous phase do commits depend on the target site. The package comment lists the steps.
 type AnnouncedSlide struct {
 	To    string              `json:"to"`
 	Sites map[string][]string `json:"sites"`
 	Why   string              `json:"why"`
-	// Copied is set in the synchronous phase, to the version that announced the slide.
+	// Copied is empty until the slide's synchronous phase begins. It is then the placement version that announced the slide.
 	Copied string `json:"copied,omitempty"`
 	// Came is set when the slide is decided, and has the arrival of each task that moves.
 	Came map[int32]Arrival `json:"came,omitempty"`
@@ -72,15 +72,17 @@ type Replica struct {
 	States   []string `json:"states"`
 	Whole    bool     `json:"whole"`
 	BehindMs int64    `json:"behind_ms"`
-	// Promised is the version of the announcement under which the replicas were in sync. If it is the version of the synchronous phase, the
-	// replicas have every commit that the primary answers.
+	// Promised is the version of the announced slide's placement under which the replicas were in sync. If it is the version of the
+	// synchronous phase, the replicas have every commit that the primary answers.
 	Promised string `json:"promised,omitempty"`
-	// Why is the reason why a replica cannot be stored. Rivals are the replicas that the task's current states may not replace.
+	// Why is the reason why a replica cannot be stored. Rivals are the stored replicas whose histories conflict with the task's current
+	// states, which therefore may not replace them.
 	Why    string  `json:"why,omitempty"`
 	Rivals []Rival `json:"rivals,omitempty"`
 }
 
-// Keeping is what a member reports about a topology's keyed states.
+// Keeping is what a member reports about the replication of a topology's keyed states between sites. The home advances slides and assigns
+// standbys by it.
 type Keeping struct {
 	// Wish means that the member has keyed states, and wants them replicated to its standby.
 	Wish bool `json:"wish,omitempty"`
@@ -89,7 +91,8 @@ type Keeping struct {
 	Copies map[int32]Replica `json:"copies,omitempty"`
 	// Why is the reason why the member cannot transfer any keyed state.
 	Why string `json:"why,omitempty"`
-	// Leaving lists, by task, all states that leave the member in the announcement whose version is Listed.
+	// Leaving lists, by task, all states that an announced slide takes from the member, so that the home can check that the target has
+	// each. Listed is the placement version for which the list was made.
 	Listed  string             `json:"listed,omitempty"`
 	Leaving map[int32][]string `json:"leaving,omitempty"`
 }
@@ -97,8 +100,8 @@ type Keeping struct {
 // Want is a replica that a state must have in another site.
 type Want struct {
 	Site string
-	// Wait means that commits wait for the replica without a time limit. Promise is the version of the announcement that needs the replica,
-	// or empty.
+	// Wait means that commits wait for the replica without a time limit. Promise is the current placement version if an announced slide
+	// needs the replica, and otherwise empty.
 	Wait    bool
 	Promise string
 }
@@ -142,7 +145,8 @@ func (s Record) TaskOf(d stateapi.Definition) (Component, int32, bool) {
 	return c, c.First + d.Task, err == nil && d.Topology == s.Name && d.Owner == s.Owner && int(d.Tasks) == c.Tasks() && d.Task >= 0 && d.Task < d.Tasks
 }
 
-// Stamp returns the value of replica.SetRecord.Came that marks a task's states as arrived. It is empty if the task did not arrive with state.
+// Stamp returns the mark that a state's replica-set record gets (replica.SetRecord.Came) once the state has arrived in the task's current
+// site. It names the topology and the placement epoch, and is empty if the task did not arrive with state.
 func (s Record) Stamp(task int32) string {
 	if a, came := s.Plan.Placement.Came[task]; came {
 		return s.ID + "@" + a.Version
@@ -150,8 +154,8 @@ func (s Record) Stamp(task int32) string {
 	return ""
 }
 
-// Wants returns the replicas that a task's states must have in other sites. Only the site that runs the task knows whether commits wait for
-// its standby.
+// Wants returns the replicas that a task's states must have in other sites: in the target of an announced slide, and in the standby of the
+// task's site. Only the site that runs the task knows whether commits wait for its standby.
 func (s Record) Wants(c Component, task int32) (wants []Want) {
 	at := s.Plan.Placement
 	site, next := at.SiteOf(c, task), at.Final().SiteOf(c, task)
@@ -165,7 +169,7 @@ func (s Record) Wants(c Component, task int32) (wants []Want) {
 	return wants
 }
 
-// AwaitedStandby returns the site for which the commits in the site here wait, or "".
+// AwaitedStandby returns the standby site for whose replicas the commits in the site here always wait (gust.state.standby: wait), or "".
 func (s Record) AwaitedStandby(here string) string {
 	if s.Copy != Wait || !s.hasStatesIn(here) {
 		return ""
@@ -210,7 +214,7 @@ func (p Plan) arrive(next *Placement, task int32, states []string) {
 	next.Came[task] = Arrival{Version: next.Version(), Of: p.Placement.Came[task].Version, States: states}
 }
 
-// successor returns a copy of the placement with the same version, its own Came map, and no announced slide.
+// successor returns a copy from which the next placement can be built. It has the same version, its own Came map, and no announced slide.
 func (p Placement) successor() Placement {
 	came := map[int32]Arrival{}
 	maps.Copy(came, p.Came)
@@ -218,13 +222,14 @@ func (p Placement) successor() Placement {
 	return p
 }
 
-// nextOfHome returns the successor with the version of the home's next change.
+// nextOfHome returns a copy from which the home builds its next placement. It has the next Number, and no announced slide.
 func (p Placement) nextOfHome() Placement {
 	p.Number++
 	return p.successor()
 }
 
-// keepRoutes completes a placement that moves no task. Unless the members change, it keeps the routing version, so that no border restarts.
+// keepRoutes finishes next, a new placement that moves no task. Unless the members change, it keeps the routing version, so that no border
+// restarts.
 func (p Plan) keepRoutes(next Placement) Placement {
 	if slices.Equal(next.Members, p.Placement.Members) {
 		next.Quiet = [2]string{next.Version(), p.Placement.Routes()}
@@ -291,7 +296,7 @@ func (p Plan) checkStates(checkName func(string) error) error {
 			return fmt.Errorf("the standby of site %.100q is malformed", site)
 		}
 	}
-	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // the routing version becomes a directory name
+	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // the routing version becomes a directory name, so it must be well-formed
 		return fmt.Errorf("the routing version %.30q is not a placement version before %s", at.Routes(), at.Version())
 	}
 	if at.Bringing == nil {
@@ -309,7 +314,8 @@ func (p Placement) isEarlier(version string) bool {
 	return err == nil && other.Version() == version && p.After(other)
 }
 
-// CanHave reports whether a list of state names is valid for a task.
+// CanHave reports whether a task can change sites with the named states: they all belong to its component, which is divided, and are within
+// MaxStates and MaxStateName.
 func (p Plan) CanHave(task int32, states []string) bool {
 	return len(states) <= MaxStates && !slices.ContainsFunc(states, func(state string) bool {
 		_, ok := p.Holder(task, state)

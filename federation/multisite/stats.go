@@ -17,9 +17,9 @@ import (
 
 // These limits make Stats fit into one znode.
 const (
-	// maxBeats is the size of all workers' heartbeats together, which is enough for about 4,000 busy executors.
+	// maxBeats limits the bytes of all heartbeats in one site's Stats. It is enough for about 4,000 busy executors.
 	maxBeats = 600 << 10
-	// maxWorkers is the number of workers in one site, and maxName the bytes in a worker's host name or supervisor id.
+	// maxWorkers limits the workers in one site's Stats, and maxName the bytes in a worker's host name or supervisor id.
 	maxWorkers = 1000
 	maxName    = 100
 	// The newest maxErrors of each component are kept. Each error has at most maxError characters, and all errors together have at most
@@ -27,22 +27,23 @@ const (
 	maxErrors     = 3
 	maxError      = 2000
 	maxErrorBytes = 128 << 10
-	// maxAmount exceeds any real amount of memory in MB, or of CPU in percent of a core.
+	// maxAmount caps the memory in MB and the CPU in percent of a core that another site reports for a worker. It exceeds any real amount.
 	maxAmount = 1e9
 )
 
-// Stats holds the workers of a topology in one site, with their heartbeats and errors.
+// Stats holds the workers of a topology in one site, with their heartbeats and errors, so that the other members can show the whole
+// topology.
 type Stats struct {
-	// Version changes whenever a site's statistics change.
+	// Version changes whenever a site's statistics change, so that unchanged statistics need not be sent again.
 	Version string       `json:"version"`
 	Workers []SiteWorker `json:"workers,omitempty"`
 	// Errors are by component, the newest first.
 	Errors map[string][]*storm.ErrorInfo `json:"errors,omitempty"`
-	// Partial means that workers or heartbeats were left out because of the limits.
+	// Partial means that workers or heartbeats were left out, so that the statistics fit into one znode.
 	Partial bool `json:"partial,omitempty"`
 	// Taken is when the storing site received the statistics, by its own clock, in milliseconds since 1970.
 	Taken int64 `json:"taken,omitempty"`
-	// Placement is the version of the placement against which Believe checked the statistics.
+	// Placement is the version of the placement against which the storing site checked the reported tasks (Plan.Believe).
 	Placement string `json:"placement,omitempty"`
 }
 
@@ -77,7 +78,8 @@ type StatsQuestion struct {
 	Written int64  `json:"written,omitempty"`
 }
 
-// Question returns the request for a topology's statistics from a site that already has the statistics s.
+// Question returns the request for a topology's statistics that a site sends when it already has s, so that the answer can leave out what
+// is unchanged.
 func (s Stats) Question(id string) StatsQuestion {
 	q := StatsQuestion{ID: id, Version: s.Version}
 	for _, w := range s.Workers {
@@ -100,8 +102,8 @@ func (s Stats) Answer(q StatsQuestion) Stats {
 	return s
 }
 
-// Complete fills in the heartbeats that an Answer has left out, from s. If s lacks one of these heartbeats, ok is false and the caller must
-// ask again from scratch.
+// Complete fills in the heartbeats that another site has left out of its answer as unchanged, from the earlier statistics s. If s lacks one
+// of them, ok is false and the caller must ask again from scratch.
 func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
 	beats := map[int64][]byte{}
 	for _, w := range s.Workers {
@@ -163,8 +165,9 @@ func (p Plan) tasksOf(site string) map[int32]string {
 	return tasks
 }
 
-// takeTasks removes an executor's tasks from free, and reports whether all were there and belong to one component. It removes the tasks that it
-// has visited even if it fails, which bounds the work for any list of executors.
+// takeTasks removes the tasks of a reported executor e from free, the tasks that no executor has claimed yet. It reports whether all were
+// there and belong to one component. It removes the tasks that it has visited even if it fails, which bounds the work for any list of
+// executors.
 func takeTasks(free map[int32]string, e [2]int32) bool {
 	component := free[e[0]]
 	for task := e[0]; task <= e[1] && component != "" && free[task] == component; task++ {
@@ -179,7 +182,7 @@ func takeTasks(free map[int32]string, e [2]int32) bool {
 func plausibleErrors(tasks map[int32]string, reported Stats) map[string][]*storm.ErrorInfo {
 	out, room := map[string][]*storm.ErrorInfo{}, maxErrorBytes
 	components := slices.Compact(slices.Sorted(maps.Values(tasks)))
-	for rank := range maxErrors { // if room runs out, each component has at least its newest error
+	for rank := range maxErrors { // take the newest error of every component first, in case the size limit is reached
 		for _, id := range components {
 			if len(reported.Errors[id]) <= rank || reported.Errors[id][rank] == nil {
 				continue

@@ -19,13 +19,15 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// MaxEarlier limits the earlier versions of a Succession. The buffers of a version that is left out stay on their disks.
+// MaxEarlier limits the earlier versions whose buffered tuples a version can take over. The buffers of a version that is left out stay on
+// their disks.
 const MaxEarlier = 32
 
 // Succession is what a version of a topology needs to take over the buffers of earlier versions.
 type Succession struct {
 	Current Wiring `json:"current"`
-	// Earlier has the oldest version first. The components in Earlier already have the names that they have in the current version.
+	// Earlier has the wiring of each version that may have left buffered tuples, the oldest first. Its components already have the names
+	// that they have in the current version.
 	Earlier []Wiring `json:"earlier"`
 }
 
@@ -33,7 +35,8 @@ type Succession struct {
 type Wiring struct {
 	ID    string `json:"id"`
 	Edges []Edge `json:"edges"`
-	// Kryo is a digest of the settings that decide how values of the user's own classes are encoded.
+	// Kryo is a digest of the settings that decide how values of the user's own classes are encoded. If it differs between two versions,
+	// buffered tuples with these values are not passed on.
 	Kryo string `json:"kryo"`
 }
 
@@ -50,11 +53,13 @@ func (r TaskRange) Tasks() int32 { return r.Last - r.First + 1 }
 // Has reports whether a task is in the range.
 func (r TaskRange) Has(task uint64) bool { return task >= uint64(r.First) && task <= uint64(r.Last) }
 
-// Edge is one input of a bolt.
+// Edge is one input of a bolt in one version of a topology, with what is needed to match its buffered tuples to an input of a later
+// version.
 type Edge struct {
 	From TaskRange `json:"from"`
 	To   TaskRange `json:"to"`
-	// StreamID is the stream's id on the wire, and Fields a digest of the names of its fields.
+	// StreamID is the stream's id on the wire. Fields is a digest of the names of its fields, which must be equal in a version that takes
+	// over its tuples.
 	Stream   string `json:"stream"`
 	StreamID uint64 `json:"stream_id"`
 	Fields   string `json:"fields"`
@@ -80,7 +85,7 @@ func digest(values ...any) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// WiringOf returns the wiring of the version with this record, conf and system topology.
+// WiringOf returns the wiring of a topology's version, given that version's record, its conf, and its topology with the system components.
 func WiringOf(s Record, conf config.Conf, system *storm.StormTopology) Wiring {
 	w := Wiring{ID: s.ID, Kryo: digest(conf.Map(config.TopologyKryoRegister), conf.Strings(config.TopologyKryoDecorators))}
 	components := map[string]Component{}
@@ -129,7 +134,7 @@ func fieldsOf(system *storm.StormTopology, stream *storm.GlobalStreamId) []strin
 	return nil
 }
 
-// Renamed returns a copy in which components have new names.
+// Renamed returns a copy of the wiring whose components are renamed by names, which maps old names to new names.
 func (w Wiring) Renamed(names map[string]string) Wiring {
 	w.Edges = slices.Clone(w.Edges)
 	for i := range w.Edges {

@@ -10,8 +10,8 @@ import (
 	"slices"
 )
 
-// strandedTasks returns the tasks with known state that a takeover neither leaves in place nor starts from their replicas. Each result's
-// field from is the task's site in this plan.
+// strandedTasks returns the tasks that would lose their keyed state under the takeover theirs, because it neither leaves them in place nor
+// starts them from their replicas. Each result's field from is the task's site in this plan.
 func (p Plan) strandedTasks(theirs Placement) (all []move) {
 	ours := p.Placement
 	for _, c := range p.Components {
@@ -38,8 +38,8 @@ func (p Plan) wouldLoseState(here string, theirs Placement) bool {
 	})
 }
 
-// keepStates corrects a takeover by putting back the tasks whose newest states the home's standby did not know of. The home may have moved
-// the tasks to a standby while the two sites could not reach each other.
+// keepStates lets the home correct the takeover theirs, by putting the tasks that would lose their keyed state back where the home has
+// them. The home's standby may have missed their last move while the two sites could not reach each other.
 func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 	stranded := p.strandedTasks(theirs)
 	if stranded == nil {

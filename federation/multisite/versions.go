@@ -6,10 +6,10 @@ package multisite
 
 import "fmt"
 
-// maxVersions limits the versions that a member keeps.
+// maxVersions limits the entries of a topology's history of updates that a member keeps.
 const maxVersions = 16
 
-// Version has the fields of an update.Version that members may know.
+// Version is one entry of a topology's history of updates, with only the fields of update.Version that the home shares with members.
 type Version struct {
 	Number   int    `json:"number"`
 	Kind     string `json:"kind"`
