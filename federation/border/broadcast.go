@@ -23,8 +23,8 @@ const regionShift = 16
 
 // broadcasts describes the streams of a plan that the gateway copies to every region of a regional bolt.
 type broadcasts struct {
-	// copier is the first task of topology.BroadcastID, the bolt by which the gateway gets a copy of each broadcast tuple. It is 0 without
-	// that bolt.
+	// copier is the task of topology.BroadcastID, a bolt that no worker runs. Through it the gateway gets a copy of each tuple that an all
+	// grouping sends to a regional bolt, and passes it to the other regions. It is 0 if the topology lacks that bolt.
 	copier uint64
 	// receivers has the regional bolts that read each broadcast stream, keyed by the first task of the emitting component and the stream's
 	// id.

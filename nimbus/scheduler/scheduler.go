@@ -86,7 +86,8 @@ type Topology struct {
 	Stateful bool
 	// States describes the keyed state of each executor for which it is known.
 	States map[Executor]State
-	// Spread lets the topology use more slots than Workers while it recovers large states from a lost supervisor.
+	// Spread holds the limits within which the topology gets more workers than Workers, to fetch a lost supervisor's large states in
+	// parallel. The extra workers stay until a rebalance, or until another topology lacks slots. The zero value adds none.
 	Spread Spread
 	// Demand describes the topology's resource requests. Only the resource-aware scheduler places executors by them, and it ignores the
 	// fields Workers and Moves.

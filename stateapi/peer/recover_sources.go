@@ -206,8 +206,8 @@ func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.
 	return errors.Join(errLacking(shard, offers), err)
 }
 
-// decode restores the erasure-coded snapshot of a recovery path from its pieces, and installs it in the store. It does nothing for a full
-// snapshot.
+// decode fetches pieces of a shard's erasure-coded snapshot from their holders, rebuilds the snapshot, and installs it in the store. It
+// does nothing if the snapshot is not erasure-coded.
 func (r *recovery) decode(ctx context.Context, shard int, w replica.RecoveryPath) error {
 	if !w.Stripe.Coded() {
 		return nil

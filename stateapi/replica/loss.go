@@ -15,8 +15,10 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// afterLoss applies the primary's report that its disk lacks the state. A recovery begins if the replicas suffice. Otherwise the state is
-// marked Lost if other data exists or a dataflow depends on it, and else begins empty unless a conflicting claim is open.
+// afterLoss applies the primary's report that its disk lacks the state. A recovery begins if the replicas suffice. If they do not, the
+// state is marked Lost in two cases: another supervisor has stale data or a complete replica of some shard, or it is a dataflow's state
+// that has had data and will not be fetched from another site. Otherwise the state begins anew. The record stays unchanged while a
+// supervisor claims a history that the record does not account for.
 func (w SetRecord) afterLoss(v View) SetRecord {
 	c := w.Config
 	s := w.site(v)
