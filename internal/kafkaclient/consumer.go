@@ -31,6 +31,8 @@ type ConsumerConfig struct {
 	Cluster Cluster
 	// Group receives the offsets that are given to Queue.Commit. It may be empty.
 	Group string
+	// CommitEvery is the time between two commits. The default is a second.
+	CommitEvery time.Duration
 	// Recycle takes the memory of records from pools, to which kgo.Record.Recycle returns it.
 	Recycle bool
 	// Wake is called when a queue has records, an error or a new end. Warn is called with problems that the consumer survives.
@@ -297,7 +299,7 @@ func (q *Queue) Staleness() time.Duration {
 	return time.Since(q.added) - time.Duration(q.confirmed.Load())
 }
 
-// Commit sets the offset and the leader epoch that are sent to the group within about a second.
+// Commit sets the offset and the leader epoch that are sent to the group with the next commit.
 func (q *Queue) Commit(offset int64, epoch int32) {
 	q.commitMu.Lock()
 	defer q.commitMu.Unlock()

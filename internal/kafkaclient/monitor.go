@@ -5,6 +5,7 @@ package kafkaclient
 // This file has a consumer's periodic work: it commits offsets, and follows the ends of the partitions.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -16,9 +17,8 @@ import (
 
 const (
 	commitEvery, endsEvery = time.Second, time.Second
-	// renewEvery counts ticks of commitEvery. Offsets are committed again even if they are unchanged, because Kafka expires those of a
-	// group without members.
-	renewEvery = 600
+	// renewEvery is how often offsets are committed even if they are unchanged, because Kafka expires those of a group without members.
+	renewEvery = 10 * time.Minute
 	// endsLimit keeps a partition without a leader from delaying the others.
 	endsLimit = 5 * time.Second
 	// lastCommitLimit is how long closing may wait for the last commit.
@@ -27,8 +27,10 @@ const (
 
 func (c *Consumer) keepCommitting(ctx context.Context) {
 	sent, due := map[Partition]Position{}, time.Time{}
-	for tick := 1; clock.Wait(ctx, commitEvery) == nil; tick++ {
-		if tick%renewEvery == 0 {
+	renewed := time.Now()
+	for clock.Wait(ctx, cmp.Or(c.config.CommitEvery, commitEvery)) == nil {
+		if time.Since(renewed) >= renewEvery {
+			renewed = time.Now()
 			clear(sent)
 		}
 		if err := c.commitChanged(ctx, sent); err != nil && ctx.Err() == nil && time.Now().After(due) {

@@ -4,6 +4,6 @@
 // Storm's KafkaSpout, and continues from the offsets that one has committed.
 //
 // The partitions are divided among the spout's tasks. A task emits a tuple for each record of a committed transaction, emits failed tuples
-// again after a growing delay, and every second commits to a consumer group the offset before which all tuples are acked. After a crash it
+// again after a growing delay, and every 100 ms commits to a consumer group the offset before which all tuples are acked. After a crash it
 // continues from there. The topology needs ackers, or each tuple counts as acked when it is emitted.
 package kafkaspout

@@ -27,7 +27,9 @@ type session struct {
 func (s *spout) startSession() (*session, error) {
 	n := &session{found: make(chan *partition, 64), problems: make(chan error, 16)}
 	var err error
-	n.consumer, err = kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{Cluster: s.Cluster, Group: s.Group, Wake: func() {}, Warn: n.warn})
+	n.consumer, err = kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{
+		Cluster: s.Cluster, Group: s.Group, CommitEvery: commitEvery, Wake: func() {}, Warn: n.warn,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -24,6 +24,8 @@ const (
 	burst = 16
 	// A failed tuple waits for firstDelay, and twice as long after each further failure, up to maxDelay.
 	firstDelay, maxDelay = 10 * time.Millisecond, 10 * time.Second
+	// commitEvery is short, because the records that were acked since the last commit count twice after a crash.
+	commitEvery = 100 * time.Millisecond
 	// restartAfter is the pause after a session has failed.
 	restartAfter = 2 * time.Second
 )
