@@ -317,6 +317,12 @@ keys:
   - key: gust.kafka.spouts
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
     doc: Consumer properties that replace those of Storm's Kafka spout, as a map from a spout's id, or "*" for all, to properties. A topology's properties add to those in storm.yaml. See docs/multi-site/regions.md.
+  - key: gust.kafka.position
+    checks: [{is: IsBoolean}]
+    doc: Set it to false, for a topology or a spout, to leave the offsets and the first-poll strategy of Storm's Kafka spout as they are on Storm. See docs/develop/kafka-spout.md.
+  - key: gust.kafka.position.continued
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
+    doc: Nimbus lists in a topology's conf the first-poll strategies with which each Kafka spout continues from its committed offsets. Do not set it.
   - key: gust.topology.site.workers
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Number}]
     doc: Number of workers of a topology in each site; a site that is not listed gets topology.workers.

@@ -178,6 +178,9 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := n.multisite.CheckOwner(home, sub.owner); err != nil {
 		return nil, err
 	}
+	if home == n.cfg.Site.Name { // A site part keeps the decision of its home, which knows of the states in the other sites.
+		delete(c.Conf, config.GustKafkaPositionContinued)
+	}
 	if err := n.replication.CheckTaskCounts(ctx, c, sub.replaces); err != nil {
 		return nil, err
 	}

@@ -57,7 +57,7 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *model.Topology, options *s
 	replicas := n.summaries.Replicas(t)
 	info := &storm.TopologyInfo{
 		ID: t.ID, Name: t.Name(), UptimeSecs: t.Uptime(n.now()), Executors: now.ExecutorSummaries(), Status: t.Base.Status.String(),
-		Errors: faults, ComponentDebug: cluster.WithLoading(t.Base, false).ComponentDebug, StormVersion: t.Code.User.StormVersion, Owner: t.Base.Owner,
+		Errors: faults, ComponentDebug: cluster.WithoutMarks(t.Base).ComponentDebug, StormVersion: t.Code.User.StormVersion, Owner: t.Base.Owner,
 		ReplicationCount: &replicas,
 	}
 	if t.Status != "" {

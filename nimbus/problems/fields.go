@@ -34,7 +34,7 @@ func (l check) fieldNotices(t *Topology) {
 			why, advice, _ := strings.Cut(n.Text, ". ")
 			p.Kind = "state-inexact"
 			p.Severity = monitor.Notice
-			p.What = fmt.Sprintf("kept fields can be inexact after a crash, because of the component %q", n.Component)
+			p.What = fmt.Sprintf("kept state can be inexact after a restart, because of the component %q", n.Component)
 			p.Why = rootcause.Abridged(why, monitor.LongestWhy)
 			p.Advice = rootcause.Abridged(advice, monitor.LongestWhy)
 		case loops && l.Now.Sub(n.Time) < recent:

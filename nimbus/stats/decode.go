@@ -23,11 +23,12 @@ type Beat struct {
 	Executors map[storm.ExecutorID]*Counts
 	// Dataflow is nil unless the worker runs a dataflow.
 	Dataflow *monitor.DataflowGauges
-	// Drained, Checkpoint, Started and Starting are those of monitor.Gauges.
+	// Drained, Checkpoint, Started, Starting and Pause are those of monitor.Gauges.
 	Drained    *bool
 	Checkpoint *int64
 	Started    *bool
 	Starting   []int32
+	Pause      monitor.PauseReport
 	// Size is how much memory it takes, roughly, in bytes.
 	Size int
 }

@@ -21,12 +21,14 @@ const (
 
 // addDrain adds what a Java worker reports of its start and of a drain, if that is readable.
 func (b *Beat) addDrain(text []byte) {
-	const longest = 256
+	const longest = 512
 	var gauges monitor.Gauges
 	if len(text) > 0 && len(text) <= longest && json.Unmarshal(text, &gauges) == nil {
 		b.Drained, b.Checkpoint = gauges.Drained, gauges.Checkpoint
 		b.Started = gauges.Started
 		b.Starting = gauges.Starting
+		b.Pause = gauges.Pause
+		b.Pause.Pending = min(max(b.Pause.Pending, 0), maxQueued)
 	}
 }
 

@@ -24,12 +24,31 @@ type Gauges struct {
 	Dataflow *DataflowGauges `json:"dataflow,omitempty"`
 	// Drained says whether the spouts are deactivated for an update, and the worker has no tuple left. It is nil if the worker cannot tell.
 	Drained *bool `json:"drained,omitempty"`
-	// Checkpoint is, during such a drain, the id of the last checkpoint of which the worker's checkpoint spout has completed a step.
+	// Checkpoint is, during such a drain or a migration, the id of the last checkpoint of which the worker's checkpoint spout has completed a step.
 	Checkpoint *int64 `json:"checkpoint,omitempty"`
 	// Started says whether all components have returned from open or prepare. It is nil if the worker cannot tell. Starting has the first
 	// tasks of some executors that have not. It is empty if the worker has not created its executors yet.
 	Started  *bool   `json:"started,omitempty"`
 	Starting []int32 `json:"starting,omitempty"`
+	// Pause is reported by a Java worker during such a drain, and during the pause for a migration.
+	Pause PauseReport `json:"pause,omitzero"`
+}
+
+// PauseReport describes the paused spouts of a Java worker.
+type PauseReport struct {
+	// Pending counts their tuples that have no result yet.
+	Pending int64 `json:"pending,omitempty"`
+	// Unstored says that a Kafka spout has all its results, but that the brokers have not taken its position.
+	Unstored bool `json:"unstored,omitempty"`
+	// Migration is the id of the pause for a migration. The remaining fields are set only with it.
+	Migration string `json:"migration,omitempty"`
+	// Paused says that the worker has a spout that pauses, and Running that it has one that does not.
+	Paused  bool `json:"paused,omitempty"`
+	Running bool `json:"running,omitempty"`
+	// Done says that the paused spouts have finished.
+	Done bool `json:"done,omitempty"`
+	// Connected says that the worker has followed the switch, and is connected to all its peers.
+	Connected bool `json:"connected,omitempty"`
 }
 
 // Gauge is the condition of one executor.
@@ -59,5 +78,5 @@ type Gauge struct {
 	Crashes int `json:"crashes,omitempty"`
 }
 
-// DrainField is the field of a heartbeat in which a Java worker reports Drained, Checkpoint, Started and Starting, in the same form.
+// DrainField is the field of a heartbeat in which a Java worker reports Drained, Checkpoint, Started, Starting and Pause, in the same form.
 const DrainField = 1001

@@ -70,13 +70,12 @@ func (mg *Migrator) runSteps(ctx context.Context, m plan) error {
 		err = mg.awaitTarget(ctx, h)
 	}
 	if err == nil {
-		err = mg.switchNow(ctx, h)
+		err = mg.switchInPause(ctx, h)
 	}
 	if err != nil {
 		mg.addEvent(cluster.MoveGivenUp, h.announcement, err.Error())
 		return fmt.Errorf("the migration was abandoned: %w", err)
 	}
-	mg.awaitArrival(ctx, h)
 	return nil
 }
 

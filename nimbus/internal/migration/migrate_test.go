@@ -104,6 +104,14 @@ func TestTheAssignmentChangesOnlyOnceTheStatesAreMirrored(t *testing.T) {
 
 func (*parts) Schedule() {}
 
+func (p *parts) WriteBase(_ context.Context, id string, base *storm.StormBase) error {
+	p.migrator.Model.Update(id, func(t model.Topology) model.Topology {
+		t.Base = base
+		return t
+	})
+	return nil
+}
+
 func TestAMigrationWaitsForAsLongAsItAdvances(t *testing.T) {
 	t.Parallel()
 	for name, advances := range map[string]bool{"Advancing": true, "Stalled": false} {

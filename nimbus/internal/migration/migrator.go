@@ -81,6 +81,7 @@ type Scheduling interface {
 	Schedule()
 	SupervisorRacks() map[string]string
 	WriteAssignment(ctx context.Context, c model.Reassignment) error
+	WriteBase(ctx context.Context, id string, base *storm.StormBase) error
 }
 
 // Statistics is what this package needs from package statistics.
@@ -119,5 +120,6 @@ func (mg *Migrator) Run(ctx context.Context) error {
 	var returns sync.WaitGroup
 	defer returns.Wait()
 	returns.Go(func() { mg.watchReturns(ctx) })
+	returns.Go(func() { mg.endOrphanedPauses(ctx) })
 	return mg.watchStragglers(ctx)
 }

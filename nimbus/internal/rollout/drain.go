@@ -51,6 +51,9 @@ type drain struct {
 	limit, estimate time.Duration
 	// fixed is true if the wait lasts until its limit. busy is true if the last statistics did not show that all tuples were done.
 	fixed, busy bool
+	// pending and unstored add up what the Java workers have reported of their spouts in those statistics.
+	pending  int64
+	unstored bool
 	// emitted and acked are true if the old version has recently emitted and completed tuples.
 	emitted, acked bool
 	// checkpoints is true if the wait includes a checkpoint. idleAt is the id that they had when all workers had become idle, or nil.
@@ -115,16 +118,33 @@ func (d *driver) awaitDrain(ctx context.Context, t *model.Topology) (waiting str
 	}
 	idle := d.drain.done(now, waited)
 	d.drain.busy = !idle
+	d.drain.noteSpouts(now)
 	if settled := d.lasted("idle", idle) >= settleTime; d.drain.flushed(now, idle) && settled && !d.drain.fixed {
 		return "", nil
 	}
 	return "waiting for the tuples of the old version", nil
 }
 
+func (w *drain) noteSpouts(now *stats.Topology) {
+	w.pending = 0
+	w.unstored = false
+	for _, worker := range now.Workers {
+		w.pending += worker.Pause.Pending
+		w.unstored = w.unstored || worker.Pause.Unstored
+	}
+}
+
+// unstoredPosition is what an update says if the brokers have not taken the last offsets of the old version.
+const unstoredPosition = "the position of a Kafka spout was not stored, so its last records may count twice"
+
 // shortfall returns what the event of the switch adds about a wait that has not seen the tuples finish, or "".
 func (w *drain) shortfall() string {
 	const consequence = "so some may be replayed, or lost if no spout tracks them"
 	switch {
+	case w.pending > 0:
+		return fmt.Sprintf("; the drain ended after %v without all workers reporting their tuples done, and %d were pending, %s", w.limit, w.pending, consequence)
+	case w.unstored:
+		return "; " + unstoredPosition
 	case w.busy && !w.fixed:
 		return fmt.Sprintf("; the drain ended after %v without all workers reporting their tuples done, %s", w.limit, consequence)
 	case w.unfinished != nil:

@@ -366,6 +366,9 @@ func switched(v *model.Versions, t *model.Topology, drained *drain) *model.Versi
 		old.Status = update.Replaced
 	}
 	next.Status, next.Awaits, next.Credentials = update.Stopping, nodesOf(t.Assignment), nil
+	if drained.unstored {
+		next.Changes = append(slices.Clone(next.Changes), unstoredPosition)
+	}
 	next.EmitsExpected = drained.emitted
 	next.AcksExpected = drained.acked
 	if old.Status == update.Failed { // Its statistics say nothing about the input.

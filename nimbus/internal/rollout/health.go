@@ -142,6 +142,9 @@ func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.T
 func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
 	faulty, _ := d.Store.Faulty(ctx, t.ID) // The rollback must not wait for an explanation.
 	for _, id := range slices.Sorted(maps.Keys(faulty)) {
+		if strings.HasPrefix(id, kafkaspout.FlagPrefix) {
+			continue
+		}
 		reported, _ := d.Store.Errors(ctx, t.ID, id)
 		reported = slices.DeleteFunc(reported, func(e *storm.ErrorInfo) bool {
 			_, isSource := kafkaspout.ParseSource(e.Error)

@@ -234,6 +234,7 @@ func executorStats(t *model.Topology, id storm.ExecutorID, component string, w *
 	if e.Counts != nil || len(beat.Executors) == 0 { // A Java worker's first heartbeat has no executors.
 		w.Drained, w.Checkpoint = beat.Drained, beat.Checkpoint
 		w.Started = beat.Started
+		w.Pause = beat.Pause
 		if len(beat.Starting) > 0 {
 			w.Starting = new(beat.Starting)
 		}

@@ -48,7 +48,7 @@ func (st *Cache) lastError(ctx context.Context, topologyID, component string) (*
 
 // FieldNotices returns the newest notice of each kind from each component in this site.
 func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices []problems.FieldNotice, _ error) {
-	if t.Code.Conf[config.GustStateFields] == nil {
+	if t.Code.Conf[config.GustStateFields] == nil && t.Code.User.Spouts[topology.CheckpointID] == nil {
 		return nil, nil
 	}
 	faulty, err := st.Store.Faulty(ctx, t.ID)

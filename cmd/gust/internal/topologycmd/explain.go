@@ -47,6 +47,8 @@ type explained struct {
 	State *explainedState `json:"state,omitempty"`
 	// FastPath is set for the same components.
 	FastPath *explainedFastPath `json:"fast_path,omitempty"`
+	// Kafka is set for a Kafka spout that feeds kept state.
+	Kafka *explainedKafka `json:"kafka,omitempty"`
 	// Leaving has the component's streams that leave their site.
 	Leaving []leavingStream `json:"leaving,omitempty"`
 }
@@ -68,7 +70,8 @@ one component.
 For a running Java topology, it also lists the fields that a crash would erase, how gust would keep
 each or why it cannot, and the configuration that keeps them. This needs Java 17, Storm's libraries
 and the right to download the topology's JAR. None of the topology's code runs. It says
-whether the fast path is on, and why any workers run without it.
+whether the fast path is on, and why any workers run without it. For Kafka spouts that feed kept
+state, it says what may count twice.
 
 For a topology in several sites, it lists the streams that leave each site.
 
@@ -182,13 +185,15 @@ func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimb
 	if err != nil {
 		return err
 	}
-	return printPlan(s, cmd.OutOrStdout(), plan, system, findings{fields: fields, fast: fastPathOf(conf), leaving: leaving})
+	found := findings{fields: fields, fast: fastPathOf(conf), kafka: kafkaSpoutsOf(ctx, nimbus, id, conf, system), leaving: leaving}
+	return printPlan(s, cmd.OutOrStdout(), plan, system, found)
 }
 
 // findings is what the command says of a topology apart from its engines.
 type findings struct {
 	fields  discovery.Report
 	fast    *explainedFastPath
+	kafka   map[string]*explainedKafka
 	leaving []leavingStream
 }
 
@@ -254,6 +259,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 	}) {
 		c := plan.Components[id]
 		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason, Stage: stages[id], Leaving: leavingFrom(found.leaving, id)}
+		row.Kafka = found.kafka[id]
 		if c.Child != nil {
 			row.Command = c.Child.Command
 		}
@@ -273,7 +279,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 	for _, r := range rows {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, withUserClass(r.Reason, t.Bolts[r.Component]))
 	}
-	return errors.Join(table.Flush(), printLeaving(out, found.leaving), printFastPath(out, rows), printFields(out, found.fields))
+	return errors.Join(table.Flush(), printLeaving(out, found.leaving), printFastPath(out, rows), printKafkaSpouts(out, rows), printFields(out, found.fields))
 }
 
 // isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.

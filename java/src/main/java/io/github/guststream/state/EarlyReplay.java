@@ -2,6 +2,7 @@
 
 package io.github.guststream.state;
 
+import io.github.guststream.internal.drain.Drain;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -61,6 +62,9 @@ final class EarlyReplay {
             while (!last && deadline - System.nanoTime() > 0) {
                 last = input;
                 Thread.sleep(pause);
+                if (Drain.hasSwitchedIdle()) {
+                    return; // Nothing was lost, and a tick could only fail the tuples that follow the pause.
+                }
                 ticks.send(spouts, 1);
                 pause += pause / 2;
             }

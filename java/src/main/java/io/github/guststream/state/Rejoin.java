@@ -2,6 +2,7 @@
 
 package io.github.guststream.state;
 
+import io.github.guststream.internal.drain.Drain;
 import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -105,7 +106,7 @@ final class Rejoin {
         long interval = number(conf, "topology.state.checkpoint.interval.ms", 1000);
         long timeout = TimeUnit.SECONDS.toMillis(number(conf, "topology.message.timeout.secs", 30));
         try (Ticks ticks = new Ticks(conf, context, assignment)) {
-            if (!recover(ticks, context, interval, timeout)) {
+            if (!recover(ticks, context, interval, timeout) || Drain.hasSwitchedIdle()) {
                 return;
             }
             // With a whole checkpoint between the two ticks, what was only waiting for one is acked before the second.

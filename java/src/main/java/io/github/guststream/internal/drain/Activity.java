@@ -48,6 +48,11 @@ record Activity(WorkerState state) {
         return TimeUnit.SECONDS.toMillis(ObjectReader.getInt(state.getTopologyConf().get(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS), 0));
     }
 
+    /** Reports whether the worker sends nothing to the slot that a migration leaves, and is connected to all its peers. */
+    boolean hasFollowed(Migration migration) {
+        return state.getCachedNodeToPortSocket().get().keySet().stream().noneMatch(migration::leaves) && state.areAllConnectionsReady();
+    }
+
     private boolean hasCheckpoints() {
         return state.getTopology().get_spouts().containsKey(CheckpointSpout.CHECKPOINT_COMPONENT_ID);
     }

@@ -39,11 +39,14 @@ public final class Drain {
     /** The field of a heartbeat that Go's package thrift/monitor defines. Storm skips it. */
     private static final TField FIELD = new TField("drain", TType.STRING, (short) 1001);
     private static final long POLL_MILLIS = 5;
+    private static final long MIGRATION_POLL_MILLIS = 50;
 
     final List<PausingSpout> spouts = new CopyOnWriteArrayList<>();
     /** Is true while there is a pause. */
     volatile boolean draining;
     volatile Pause pause;
+    /** Is true while the Kafka spouts pause for a migration. */
+    volatile boolean migrating;
     /** The topology has been removed, so the worker is about to end. */
     volatile boolean removed;
     /** The id of the last checkpoint of which a step has completed, or -1. */
@@ -52,8 +55,11 @@ public final class Drain {
     private final Semaphore changed = new Semaphore(0);
     private volatile Activity activity;
     private volatile boolean killed;
-    /** Only the reporter uses it. */
+    private volatile Migration migration;
+    private volatile boolean switchedIdle;
+    /** Only the reporter uses these two. */
     private final Startup startup = new Startup();
+    private final PauseReport pauseReport = new PauseReport();
 
     // The monitor guards the remaining fields, and keeps the reads and writes of the cluster state in order.
     private IStormClusterState cluster;
@@ -78,6 +84,11 @@ public final class Drain {
                 return first.getAndSet(false) ? OF_WORKER.around(made) : made;
             }
         });
+    }
+
+    /** Reports whether a migration has switched without a pending tuple since this worker's start, so that nothing needs an early replay. */
+    public static boolean hasSwitchedIdle() {
+        return OF_WORKER.switchedIdle;
     }
 
     private synchronized IStormClusterState around(IStormClusterState storms) {
@@ -125,6 +136,7 @@ public final class Drain {
         }
         LoadLimit.follow(base);
         long now = System.nanoTime();
+        follow(Migration.of(base, migration, now), now);
         Pause next = Pause.of(base, pause, running, activity == null ? 0 : activity.deactivationMillis(), now);
         pause = next;
         boolean marked = next != null;
@@ -141,7 +153,35 @@ public final class Drain {
         return base;
     }
 
-    private synchronized void reportNotice(String component, Throwable notice) {
+    /** The worker that has been replaced stays paused, because the mark may go before its supervisor has ended it. */
+    private void follow(Migration marked, long now) {
+        if (!isReplaced() || migration.hasExpired(now)) {
+            migration = marked;
+        }
+        boolean pausing = migration != null && !migration.hasExpired(now);
+        if (pausing && migration.hasSwitchedIdle()) {
+            switchedIdle = true;
+        }
+        if (pausing != migrating) {
+            LOG.info(pausing ? "The Kafka spouts pause for a migration" : "The pause for the migration has ended");
+            migrating = pausing;
+            changed.release();
+        }
+    }
+
+    private boolean isReplaced() {
+        return migration != null && migration.hasSwitched() && last != null && migration.leaves(last.node(), last.port());
+    }
+
+    /** Reports whether a component has had an error under this topology id. */
+    synchronized boolean hasError(String component) {
+        return topologyId != null && cluster.lastError(topologyId, component) != null;
+    }
+
+    synchronized void reportNotice(String component, Throwable notice) {
+        if (activity == null) {
+            return;
+        }
         try {
             cluster.reportError(topologyId, component, Utils.hostname(), (long) activity.state().getPort(), notice);
         } catch (UnknownHostException e) {
@@ -183,13 +223,13 @@ public final class Drain {
     private void run() {
         try {
             for (int quiet = 0; ; ) {
-                boolean woken = changed.tryAcquire(isUpdating() ? POLL_MILLIS : startup.pauseMillis(), TimeUnit.MILLISECONDS);
+                boolean woken = changed.tryAcquire(pollMillis(), TimeUnit.MILLISECONDS);
                 if (!startup.isComplete() && activity != null && !isUpdating()) {
                     startup.poll(activity.executors());
                 }
                 // One look is not enough, because a tuple may be on its way to an executor that was asked earlier.
                 quiet = isUpdating() && isIdle() ? quiet + 1 : 0;
-                report(woken, quiet > 1);
+                report(woken || migrating, quiet > 1); // Storm sets its watch again only after up to a second.
                 if (activity != null) {
                     FastPathNotice.take().ifPresent(this::reportFastPath);
                 }
@@ -197,6 +237,13 @@ public final class Drain {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private long pollMillis() {
+        if (isUpdating()) {
+            return POLL_MILLIS;
+        }
+        return migrating ? MIGRATION_POLL_MILLIS : startup.pauseMillis();
     }
 
     /** Nimbus follows the progress of a drain only in an update. */
@@ -210,14 +257,22 @@ public final class Drain {
         return worker != null && spouts.size() >= worker.spoutTasks() && spouts.stream().allMatch(PausingSpout::isDone) && worker.isIdle();
     }
 
+    private String describePause() {
+        if (migrating && activity != null) {
+            return pauseReport.ofMigration(migration, spouts, activity);
+        }
+        return isUpdating() ? pauseReport.ofUpdate(spouts) : "";
+    }
+
     private synchronized void report(boolean reread, boolean idle) {
         String written = progress;
         try {
             if (reread && topologyId != null) {
                 readBase(topologyId, null);
             }
+            boolean paused = isUpdating() || migrating;
             progress = "{" + startup.report() + ",\"drained\":" + (isUpdating() && idle)
-                    + (isUpdating() && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + "}";
+                    + (paused && checkpoint >= 0 ? ",\"checkpoint\":" + checkpoint : "") + describePause() + "}";
             if (!progress.equals(written) && last != null && !removed) {
                 write(last);
             }

@@ -18,6 +18,8 @@ final class HurriedCheckpoints extends ForwardingSpout {
     /** A recovery has up to two steps, and so has the checkpoint that follows it. */
     private static final int FIRST_STEPS = 4;
     private static final long FIRST_STEPS_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** Stateful bolts ack only at a checkpoint, and the spouts resume after a migration only once checkpoints pass the new worker. */
+    private static final int MIGRATION_INTERVAL_MILLIS = 50;
 
     private final Drain drain;
     private final Field interval = field("checkpointInterval");
@@ -70,8 +72,10 @@ final class HurriedCheckpoints extends ForwardingSpout {
             return;
         }
         boolean starting = steps < FIRST_STEPS && System.nanoTime() - opened < FIRST_STEPS_NANOS;
-        swap(interval, pause == null ? usualInterval : pause.checkpointInterval(usualInterval, System.nanoTime()));
-        swap(sleep, pause != null || starting ? 0 : usualSleep);
+        boolean migrating = drain.migrating;
+        int withoutPause = migrating ? Math.min(usualInterval, MIGRATION_INTERVAL_MILLIS) : usualInterval;
+        swap(interval, pause == null ? withoutPause : pause.checkpointInterval(usualInterval, System.nanoTime()));
+        swap(sleep, pause != null || starting || migrating ? 0 : usualSleep);
         spout.nextTuple();
     }
 

@@ -11,6 +11,7 @@ import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
 import io.github.guststream.internal.fields.Preloading;
 import io.github.guststream.internal.kafka.KafkaSpouts;
+import io.github.guststream.internal.offsets.KafkaPositions;
 import io.github.guststream.internal.trident.TridentBolt;
 import java.io.IOException;
 import java.io.Serializable;
@@ -62,6 +63,7 @@ public final class Extensions {
                 StormTopology system = super.systemTopologyImpl(conf, topology);
                 KafkaSpouts.configure(conf, system);
                 wrap(conf, system, TridentBolt.components(conf, topology));
+                KafkaPositions.wrap(conf, system);
                 if (missingForDrain.isEmpty()) {
                     Spouts.wrap(system);
                 }

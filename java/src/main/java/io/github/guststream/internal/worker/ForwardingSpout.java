@@ -14,6 +14,11 @@ public abstract class ForwardingSpout implements ISpout, ICredentialsListener {
         this.spout = spout;
     }
 
+    /** Returns the user's spout. */
+    protected final ISpout innermost() {
+        return spout instanceof ForwardingSpout wrapper ? wrapper.innermost() : spout;
+    }
+
     @Override
     public void activate() {
         spout.activate();

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.offsets;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.storm.kafka.spout.KafkaSpout;
+import org.apache.storm.kafka.spout.KafkaSpoutConfig;
+import org.apache.storm.kafka.spout.KafkaTupleListener;
+import org.apache.storm.kafka.spout.internal.CommitMetadataManager;
+import org.apache.storm.kafka.spout.internal.OffsetManager;
+
+/** The private members of an open KafkaSpout. The constructor finds all of them and changes none. */
+final class SpoutParts {
+    /** The spout's own consumer and listener, and not their replacements. */
+    final Consumer<?, ?> consumer;
+    final KafkaTupleListener listener;
+    final Map<TopicPartition, OffsetManager> managers;
+    final CommitMetadataManager metadata;
+    final Object collector;
+
+    private final Object spout;
+    private final KafkaSpoutConfig<?, ?> config;
+    private final Field consumerField = field("consumer");
+    private final Field listenerField = field("tupleListener");
+    private final Field timerField = field("commitTimer");
+    private final Method commit = KafkaSpout.class.getDeclaredMethod("commitOffsetsForAckedTuples");
+
+    @SuppressWarnings("unchecked")
+    SpoutParts(Object spout) throws ReflectiveOperationException {
+        this.spout = spout;
+        commit.setAccessible(true);
+        consumer = (Consumer<?, ?>) consumerField.get(spout);
+        listener = (KafkaTupleListener) listenerField.get(spout);
+        managers = (Map<TopicPartition, OffsetManager>) field("offsetManagers").get(spout);
+        metadata = (CommitMetadataManager) field("commitMetadataManager").get(spout);
+        config = (KafkaSpoutConfig<?, ?>) field("kafkaSpoutConfig").get(spout);
+        collector = field("collector").get(spout);
+        if (consumerField.getType() != Consumer.class) {
+            throw new NoSuchFieldException("consumer of the type Consumer");
+        }
+        // Kafka's client has these members from release 2.1 on.
+        ConsumerRecord.class.getMethod("leaderEpoch");
+        Consumer.class.getMethod("commitSync", Map.class, Duration.class);
+        Consumer.class.getMethod("position", TopicPartition.class, Duration.class);
+        ConsumerRecords.class.getConstructor(Map.class);
+    }
+
+    private static Field field(String name) throws NoSuchFieldException {
+        Field field = KafkaSpout.class.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
+    }
+
+    boolean isAtLeastOnce() {
+        return config.getProcessingGuarantee() == KafkaSpoutConfig.ProcessingGuarantee.AT_LEAST_ONCE;
+    }
+
+    /** Reports whether the spout is open, and has no partition yet. */
+    boolean isFresh() {
+        return consumer != null && managers != null && managers.isEmpty();
+    }
+
+    String strategy() {
+        return config.getFirstPollOffsetStrategy().name();
+    }
+
+    String brokers() {
+        return String.valueOf(config.getKafkaProps().get("bootstrap.servers"));
+    }
+
+    long commitPeriodMillis() {
+        return config.getOffsetsCommitPeriodMs();
+    }
+
+    /** Gives the spout another consumer and another listener, and turns off its own periodic commits. */
+    void replace(Object otherConsumer, KafkaTupleListener otherListener) {
+        try {
+            consumerField.set(spout, otherConsumer);
+            listenerField.set(spout, otherListener);
+            timerField.set(spout, null);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Lets the spout move its offsets past the acked records, as it does for a commit of its own. */
+    void advance() {
+        try {
+            commit.invoke(spout);
+        } catch (InvocationTargetException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.offsets;
+
+import java.util.List;
+
+/** How a spout begins a partition for which its group has an offset. */
+enum Start {
+    /** The spout's first-poll strategy decides, and finished ranges are ignored. */
+    AS_ON_STORM,
+    /** The spout continues at the offset, and leaves out the finished ranges. */
+    CONTINUES;
+
+    /** Who has committed the offset. A commit without metadata counts as an operator's reset. */
+    enum Author {
+        THIS_TOPOLOGY_ID,
+        OPERATOR,
+        /** An earlier version of this topology, which has fed the present state. */
+        PREDECESSOR,
+        /** A topology of this name from before the state began. */
+        FORMER_STATE,
+        /** Another topology or program that uses the same group. */
+        STRANGER
+    }
+
+    /**
+     * Decides for one partition.
+     *
+     * @param strategy the name of the spout's first-poll strategy
+     * @param continued the strategies that Nimbus lets continue. It is empty for a submit without stored state.
+     * @param restarted whether the task has run before under this topology id, so that its strategy has been applied already
+     */
+    static Start of(Author author, String strategy, List<String> continued, boolean restarted) {
+        boolean succeeds = !continued.isEmpty();
+        boolean applies = ignoresOffsets(strategy) ? continued.contains(strategy) : succeeds;
+        boolean continues = switch (author) {
+            case THIS_TOPOLOGY_ID -> true;
+            case OPERATOR -> succeeds || restarted;
+            case PREDECESSOR -> applies;
+            // The state lacks the records before such an offset, and EARLIEST would have read them.
+            case FORMER_STATE, STRANGER -> applies && !strategy.equals("EARLIEST");
+        };
+        return continues ? CONTINUES : AS_ON_STORM;
+    }
+
+    /** Reports whether a strategy ignores the offsets of another topology id. */
+    static boolean ignoresOffsets(String strategy) {
+        return strategy.equals("EARLIEST") || strategy.equals("LATEST");
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.offsets;
+
+import io.github.guststream.internal.drain.Flags;
+import io.github.guststream.internal.fields.Warnings;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.apache.storm.Config;
+import org.apache.storm.task.IErrorReporter;
+import org.apache.storm.task.TopologyContext;
+
+/** What one task of a Kafka spout knows of its topology. */
+final class Task {
+    /** Go's package kafkaspout has the form of its value. */
+    private static final String CONTINUED = "gust.kafka.position.continued";
+
+    private final String component;
+    private final String topologyName;
+    private final String startedFlag;
+    private final List<String> continued;
+    private final String stem;
+    private final long stateSince;
+    private final Route route;
+    private final IErrorReporter reporter;
+    private volatile boolean prompt;
+
+    Task(Map<String, Object> conf, TopologyContext context, Route route, IErrorReporter reporter) {
+        this.route = route;
+        this.reporter = reporter;
+        component = context.getThisComponentId();
+        topologyName = String.valueOf(conf.get(Config.TOPOLOGY_NAME));
+        startedFlag = "started-" + context.getThisTaskId();
+        stem = context.getStormId().replaceFirst("-\\d+-\\d+$", "");
+        Map<?, ?> entry = conf.get(CONTINUED) instanceof Map<?, ?> bySpout && bySpout.get(component) instanceof Map<?, ?> own ? own : Map.of();
+        continued = entry.get("strategies") instanceof Collection<?> list ? list.stream().map(String::valueOf).toList() : List.of();
+        stateSince = entry.get("since") instanceof Number seconds ? seconds.longValue() : 0;
+        prompt = route.feedsState();
+    }
+
+    String component() {
+        return component;
+    }
+
+    /** Names a partition of this topology, in any of its versions. The brokers tell a mirror, whose offsets differ, from its source. */
+    String ownerOf(String brokers, String partition) {
+        return topologyName + "\n" + brokers + "\n" + partition;
+    }
+
+    /** Reports whether the ids with a stem are this topology's. In several sites, the stem also has the name of the home. */
+    boolean isOwnStem(String other) {
+        return other.equals(stem) || other.equals(topologyName);
+    }
+
+    /** Returns the time in the id of the version that began without stored state, in seconds, or 0 if Nimbus does not know it. */
+    long stateSince() {
+        return stateSince;
+    }
+
+    /** Returns the first-poll strategies with which the spout continues from the offsets of another topology id. */
+    List<String> continued() {
+        return continued;
+    }
+
+    boolean feedsState() {
+        return route.feedsState();
+    }
+
+    /** Reports whether some of that state existed before this topology id. */
+    boolean feedsStoredState() {
+        return continued.contains("EARLIEST");
+    }
+
+    /** It is false where unanchored tuples reach the state. Storm's long replay then covers most of what a crash loses. */
+    boolean commitsPromptly() {
+        return prompt;
+    }
+
+    void watchForUnanchoredTuples() {
+        UnanchoredTuples.watch(route.senders(), () -> prompt = false);
+    }
+
+    /** Reports whether an earlier process of this task has committed under this topology id. */
+    boolean hasStarted() {
+        return Flags.isSet(startedFlag);
+    }
+
+    void noteStarted() {
+        Flags.set(startedFlag);
+    }
+
+    /** Says what weakens the guarantee, if the spout feeds state. The text continues a sentence that begins with the spout, and ends with a remedy. */
+    void notice(String text) {
+        if (route.feedsState()) {
+            Warnings.ofSpout(component, text, reporter);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.offsets;
+
+import io.github.guststream.internal.drain.StoresPosition;
+import io.github.guststream.internal.worker.ForwardingSpout;
+import java.util.Map;
+import org.apache.storm.spout.ISpout;
+import org.apache.storm.spout.SpoutOutputCollector;
+import org.apache.storm.task.TopologyContext;
+
+/** Runs a spout that reads Kafka, and commits its offsets if it is recognized. */
+final class TrackedSpout extends ForwardingSpout implements StoresPosition {
+    private static final String KEY = "gust.kafka.position";
+
+    private final Route route;
+    /** It is null if the spout runs as on Storm. */
+    private Tracker tracker;
+
+    TrackedSpout(ISpout spout, Route route) {
+        super(spout);
+        this.route = route;
+    }
+
+    @Override
+    public void open(Map<String, Object> conf, TopologyContext context, SpoutOutputCollector collector) {
+        spout.open(conf, context, collector);
+        if (!Boolean.FALSE.equals(conf.get(KEY))) {
+            tracker = Recognition.attach(innermost(), conf, collector, new Task(conf, context, route, collector));
+        }
+    }
+
+    @Override
+    public void nextTuple() {
+        commitIfDue(); // The spout may wait in its poll.
+        spout.nextTuple();
+    }
+
+    /** A spout at its limit of pending tuples gets no {@code nextTuple}. */
+    @Override
+    public void ack(Object messageId) {
+        spout.ack(messageId);
+        commitIfDue();
+    }
+
+    @Override
+    public void deactivate() {
+        spout.deactivate();
+        storePosition();
+    }
+
+    @Override
+    public void commitIfDue() {
+        if (tracker != null) {
+            tracker.commitIfDue();
+        }
+    }
+
+    @Override
+    public boolean pausesForMigrations() {
+        return tracker != null && route.feedsState();
+    }
+
+    @Override
+    public boolean storePosition() {
+        return tracker == null || tracker.commitNow();
+    }
+
+    @Override
+    public void awaitPosition() {
+        if (tracker != null) {
+            tracker.commitAndWait();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tells the Kafka spouts of a new topology id whether they continue from their committed offsets.
+
+package replication
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/kafkaspout"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// succession is what a new topology id finds of its predecessors.
+type succession struct {
+	// replaces is true for an update or a rollback, and running is then the version that it replaces, or nil.
+	replaces bool
+	running  *model.Code
+	// stored has the bolts of either version whose states outlast the start.
+	stored map[string]bool
+	// renamed maps the former names of bolts to their new names.
+	renamed map[string]string
+}
+
+// storedBolts returns the bolts of c, and of the version that it replaces, that have a state. running may be nil.
+func (rc *Controller) storedBolts(c *model.Code, running *model.Topology, known []statestore.StateComponent) map[string]bool {
+	name := c.Conf.String(config.TopologyName, "")
+	stored := map[string]bool{}
+	exists := func(id string) bool {
+		inRunning := running != nil && running.TaskCount(id) > 0
+		return inRunning || c.User.Bolts[id] != nil
+	}
+	for _, line := range known {
+		if line.Topology == name && line.Owner == c.Submitter() {
+			stored[stateapi.ComponentOf(line.Component, exists)] = true
+		}
+	}
+	for state := range rc.currentSnapshot().tasks {
+		if state.Topology == name && state.Owner == c.Submitter() {
+			stored[stateapi.ComponentOf(state.Component, exists)] = true
+		}
+	}
+	if running != nil && running.MultiSite != nil {
+		for _, bolt := range slices.Concat(slices.Collect(maps.Values(running.MultiSite.Keyed))...) {
+			stored[bolt] = true
+		}
+	}
+	return stored
+}
+
+// successionOf describes the predecessors of c, which drops the states of some bolts.
+func (rc *Controller) successionOf(c *model.Code, known []statestore.StateComponent, dropped []string, replaces bool) succession {
+	s := succession{replaces: replaces}
+	running := rc.Model.ByName(c.Conf.String(config.TopologyName, ""))
+	if replaces && running != nil && running.Readable() {
+		s.running = running.Code
+	} else {
+		running = nil
+	}
+	s.stored = rc.storedBolts(c, running, known)
+	maps.DeleteFunc(s.stored, func(bolt string, _ bool) bool {
+		removed := c.User.Bolts[bolt] == nil && slices.Contains(c.Conf.Strings(config.GustUpdateRemoved), bolt)
+		return removed || slices.Contains(dropped, bolt)
+	})
+	return s
+}
+
+// feedsStoredState reports whether a spout's bolts begin with state. A state that the spout feeds in the running version counts too,
+// because an update or a rollback may rename its bolt.
+func (s succession) feedsStoredState(f kafkaspout.Feed) bool {
+	isStored := func(bolt string) bool { return s.stored[bolt] }
+	if len(f.Bolts) == 0 {
+		return false
+	}
+	if slices.ContainsFunc(f.Bolts, isStored) {
+		return true
+	}
+	return s.running != nil && slices.ContainsFunc(kafkaspout.Feeds(s.running.Conf, s.running.User), func(before kafkaspout.Feed) bool {
+		return before.Spout == f.Spout && slices.ContainsFunc(before.Bolts, isStored)
+	})
+}
+
+// emptyBolts returns the bolts of a feed that begin without state. It leaves out those whose fields are chosen automatically, which may have none.
+func (s succession) emptyBolts(conf config.Conf, f kafkaspout.Feed) []string {
+	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
+	newNames := slices.Collect(maps.Values(s.renamed))
+	return slices.DeleteFunc(slices.Clone(f.Bolts), func(bolt string) bool {
+		automatic := fields.Covers(bolt) && fields.Components[bolt] == nil
+		return automatic || s.stored[bolt] || slices.Contains(newNames, bolt)
+	})
+}
+
+// notePositions writes gust.kafka.position.continued, and warns of what a user may not expect. In a site part, it adds to the home's decision.
+func notePositions(c *model.Code, s succession) {
+	continued := map[string]any{}
+	warnings, _ := c.Conf[config.GustStateWarnings].([]any)
+	for _, f := range kafkaspout.Feeds(c.Conf, c.User) {
+		next := kafkaspout.ContinuationIn(c.Conf, f.Spout)
+		storedHere := s.feedsStoredState(f)
+		next.Replaces = next.Replaces || s.replaces
+		next.Stored = next.Stored || storedHere
+		if s.running != nil && s.running.User.Spouts[f.Spout] != nil {
+			next.Since = max(next.Since, kafkaspout.SinceAfter(s.running.Conf, f.Spout))
+		}
+		if f.Off || next.Entry() == nil {
+			continue
+		}
+		continued[f.Spout] = next.Entry()
+		if next.Stored && !next.Replaces {
+			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state, so it continues from its group's offsets even with the "+
+				"strategy EARLIEST. To read the topic again, reset those offsets, or set %s to false", f.Spout, config.GustKafkaPosition))
+		}
+		if empty := s.emptyBolts(c.Conf, f); storedHere && len(empty) > 0 {
+			warnings = append(warnings, fmt.Sprintf("the spout %.200q continues from its group's offsets, so any new state of %.200q lacks the earlier records",
+				f.Spout, empty[:min(len(empty), maxUnused)]))
+		}
+	}
+	delete(c.Conf, config.GustKafkaPositionContinued)
+	if len(continued) > 0 {
+		c.Conf[config.GustKafkaPositionContinued] = continued
+	}
+	if warnings != nil {
+		c.Conf[config.GustStateWarnings] = warnings
+	}
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests where Nimbus lets Kafka spouts continue.
+
+package replication
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/kafkaspout"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// kafkaCode has the spout "lines", which feeds a bolt with a kept field through "split", and the spout "table", which feeds no state.
+func kafkaCode(bolt string, more config.Conf) *model.Code {
+	spout := &storm.SpoutSpec{SpoutObject: &storm.ComponentObject{SerializedJava: []byte("org.apache.storm.kafka.spout.KafkaSpoutConfig")}}
+	after := func(sender string) *storm.Bolt {
+		inputs := map[*storm.GlobalStreamId]*storm.Grouping{{ComponentId: sender}: {}}
+		return &storm.Bolt{BoltObject: &storm.ComponentObject{SerializedJava: []byte("Bolt")}, Common: &storm.ComponentCommon{Inputs: inputs}}
+	}
+	return &model.Code{
+		Conf: config.Merge(config.Conf{config.GustStateFields: map[string]any{bolt: "counts"}}, more),
+		User: &storm.StormTopology{
+			Spouts: map[string]*storm.SpoutSpec{"lines": spout, "table": spout},
+			Bolts:  map[string]*storm.Bolt{"split": after("lines"), bolt: after("split"), "lookup": after("table")},
+		},
+	}
+}
+
+func TestWhereKafkaSpoutsContinue(t *testing.T) {
+	t.Parallel()
+	const both = "map[lines:[EARLIEST LATEST] table:[LATEST]]"
+	stored := map[string]bool{"count": true}
+	running := kafkaCode("count", nil)
+	fromHome := config.Conf{config.GustKafkaPositionContinued: map[string]any{"lines": kafkaspout.Continuation{Replaces: true, Stored: true}.Entry()}}
+	for name, c := range map[string]struct {
+		code          *model.Code
+		before        succession
+		want, warning string
+	}{
+		"FirstSubmit":        {kafkaCode("count", nil), succession{}, "map[]", "<nil>"},
+		"SubmitWithState":    {kafkaCode("count", nil), succession{stored: stored}, "map[lines:[EARLIEST]]", "even with the strategy EARLIEST"},
+		"Update":             {kafkaCode("count", nil), succession{replaces: true, running: running, stored: stored}, both, "<nil>"},
+		"UpdateWithoutState": {kafkaCode("count", nil), succession{replaces: true, running: running}, "map[lines:[LATEST] table:[LATEST]]", "<nil>"},
+		"Rename": {
+			kafkaCode("totals", nil), succession{replaces: true, running: running, stored: stored, renamed: map[string]string{"count": "totals"}}, both, "<nil>",
+		},
+		"NewState":  {kafkaCode("totals", nil), succession{replaces: true, running: running, stored: stored}, both, `["totals"] lacks the earlier records`},
+		"TurnedOff": {kafkaCode("count", config.Conf{config.GustKafkaPosition: false}), succession{replaces: true, stored: stored}, "map[]", "<nil>"},
+		"SitePart":  {kafkaCode("count", fromHome), succession{}, "map[lines:[EARLIEST LATEST]]", "<nil>"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			notePositions(c.code, c.before)
+			strategies := map[string]any{}
+			for spout, entry := range c.code.Conf.Map(config.GustKafkaPositionContinued) {
+				fields, _ := entry.(map[string]any)
+				strategies[spout] = fields["strategies"]
+			}
+			if got := fmt.Sprint(strategies); got != c.want {
+				t.Errorf("got %s, want %s", got, c.want)
+			}
+			if got := fmt.Sprint(c.code.Conf[config.GustStateWarnings]); !strings.Contains(got, c.warning) {
+				t.Errorf("the warnings are %s, want %s", got, c.warning)
+			}
+		})
+	}
+}
+
+func TestUpdatesCarryTheTimeAtWhichTheStateBegan(t *testing.T) {
+	t.Parallel()
+	running := kafkaCode("count", config.Conf{config.StormId: "words-1-100"})
+	for _, id := range []string{"words-2-200", "words-3-300"} {
+		next := kafkaCode("count", config.Conf{config.StormId: id})
+		notePositions(next, succession{replaces: true, running: running, stored: map[string]bool{"count": true}})
+		if since := kafkaspout.ContinuationIn(next.Conf, "lines").Since; since != 100 {
+			t.Errorf("%s continues from the offsets since %d", id, since)
+		}
+		running = next
+	}
+}
