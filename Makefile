@@ -82,8 +82,10 @@ zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ens
 kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the live tests
 	@scripts/kafka $(STORM_VERSION) build/kafka
 
-kafka-older: setup ## lay out a broker of Kafka 3.9 from Maven, for the live tests
+kafka-older: setup ## lay out a broker of Kafka 3.9 and older releases of Storm's spout from Maven, for the live tests
 	@[ -d build/kafka-3/broker ] || scripts/maven-jars build/kafka-3/broker --without=org.rocksdb org.apache.kafka:kafka_2.13:3.9.1
+	@for release in 1.2.4 2.2.1 2.4.0; do [ -d build/kafka-spouts/$$release ] || scripts/maven-jars build/kafka-spouts/$$release --without=org.slf4j \
+		org.apache.storm:storm-kafka-client:$$release org.apache.kafka:kafka-clients:2.8.2 || exit; done
 
 kdc: setup ## install MIT Kerberos, for the live tests and the benchmarks of secure clusters
 	@scripts/setup --kdc

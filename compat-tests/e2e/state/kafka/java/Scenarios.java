@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import java.lang.reflect.InvocationTargetException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.logging.log4j.Level;
+import org.apache.logging.log4j.core.config.Configurator;
+import org.apache.storm.kafka.spout.KafkaSpout;
+import org.apache.storm.kafka.spout.KafkaSpoutConfig;
+import org.apache.storm.tuple.Fields;
+import org.apache.storm.tuple.Values;
+
+/** Runs the methods that its arguments name, and prints "passed NAME" for each that does not throw. */
+public final class Scenarios {
+    private static final List<String> STRATEGIES = List.of("EARLIEST", "LATEST", "UNCOMMITTED_EARLIEST", "UNCOMMITTED_LATEST");
+    private static final Map<String, Object> AS_ON_STORM = Map.of("gust.kafka.position", false);
+
+    private Scenarios() {}
+
+    public static void main(String[] names) throws Exception {
+        Configurator.setRootLevel(Level.ERROR);
+        for (String name : names) {
+            try {
+                Scenarios.class.getDeclaredMethod(name).invoke(null);
+                System.out.println("passed " + name);
+            } catch (InvocationTargetException e) {
+                System.out.println("failed " + name);
+                e.getCause().printStackTrace(System.out);
+            }
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    private static void expect(Object want, Object got) {
+        if (!want.equals(got)) {
+            throw new AssertionError("want " + want + ", got " + got);
+        }
+    }
+
+    private static void expectNotice(Run run, String text) {
+        expect(List.of(true), run.notices.stream().map(notice -> notice.contains(text) ? true : notice).toList());
+    }
+
+    /** Returns a topic whose first version has left the record "5" open, and has finished all others up to "29". The record "30" is new. */
+    private static Topic withAGap() throws Exception {
+        Topic topic = new Topic(30);
+        topic.submit().finish("29", "5"::equals);
+        topic.write(List.of("30"));
+        return topic;
+    }
+
+    static void anUpdateContinuesWithEachStrategy() throws Exception {
+        for (String strategy : STRATEGIES) {
+            Run second = withAGap().start(strategy, "words-2-200", Topic.UPDATE);
+            expect(List.of("5", "30"), second.finish("30"));
+            expect(List.of(), second.notices);
+        }
+    }
+
+    static void otherStartsAreAsOnStorm() throws Exception {
+        expect(Topic.numbers(0, 31), withAGap().start("EARLIEST", "words-2-200", Map.of()).finish("30"));
+        expect(Topic.numbers(0, 31), withAGap().start("EARLIEST", "words-2-200", Topic.continued("LATEST")).finish("30"));
+        expect(Topic.numbers(5, 31), withAGap().start("UNCOMMITTED_EARLIEST", "words-2-200", Map.of()).finish("30"));
+        Topic topic = withAGap();
+        Run latest = topic.start("LATEST", "words-2-200", Topic.continued("EARLIEST"));
+        topic.write(List.of("31"));
+        expect(List.of("31"), latest.finish("31"));
+    }
+
+    static void stormAndGustContinueFromEachOther() throws Exception {
+        Topic topic = withAGap();
+        expect(Topic.numbers(5, 31), topic.start("EARLIEST", "words-1-100", AS_ON_STORM).finish("30"));
+        topic.write(List.of("31"));
+        expect(List.of("31"), topic.update().finish("31"));
+    }
+
+    static void earliestIgnoresOffsetsThatHaveNotFedTheState() throws Exception {
+        expect(Topic.numbers(0, 31), withAGap().start("EARLIEST", "words-3-300", Topic.continuedSince(200, "EARLIEST", "LATEST")).finish("30"));
+        Topic topic = new Topic(30);
+        topic.start("EARLIEST", "other-1-200", AS_ON_STORM).finish("20");
+        Run update = topic.update();
+        expect(Topic.numbers(0, 30), update.finish("29"));
+        expectNotice(update, "another topology or program");
+    }
+
+    static void aResetWins() throws Exception {
+        for (String strategy : STRATEGIES) {
+            Topic topic = withAGap();
+            topic.setOffset(3, "");
+            expect(Topic.numbers(3, 31), topic.start(strategy, "words-2-200", Topic.UPDATE).finish("30"));
+        }
+    }
+
+    static void rangesBesideAnotherOffsetAreIgnored() throws Exception {
+        Topic topic = withAGap();
+        topic.setOffset(4, topic.committed().metadata());
+        expect(Topic.numbers(4, 31), topic.update().finish("30"));
+    }
+
+    static void moreThanFortyGapsLoseNothing() throws Exception {
+        Topic topic = new Topic(500);
+        Predicate<String> gap = value -> Integer.parseInt(value) % 10 == 0;
+        topic.submit().finish("499", gap);
+        topic.write(List.of("501"));
+        List<String> again = topic.update().finish("501");
+        expect(Topic.numbers(0, 500).stream().filter(gap).toList(), again.stream().filter(gap).toList());
+        expect(50 + 10 * 9 + 1, again.size()); // Ten of the 50 ranges are dropped.
+    }
+
+    static void aSecondCrashAmongTheRangesLosesNothing() throws Exception {
+        Topic topic = new Topic(200);
+        Run first = topic.submit();
+        first.readThrough("199", Set.of("5", "150")::contains);
+        Run.await("the commit of the ranges", () -> {
+            first.spout.nextTuple();
+            return topic.committed().metadata().contains("151-200@");
+        });
+        Run second = topic.submit();
+        expect(List.of("5"), second.readThrough("5"));
+        Run.await("a commit among the ranges", () -> {
+            second.spout.deactivate(); // It commits, and reads nothing.
+            return topic.committed().offset() > 5;
+        });
+        expect(true, topic.committed().offset() < 150);
+        topic.write(List.of("200"));
+        expect(List.of("150", "200"), topic.submit().finish("200"));
+        expect(201L, topic.committed().offset());
+    }
+
+    static void aRetryRepeatsOnlyItsRecord() throws Exception {
+        Topic topic = withAGap();
+        Run second = topic.update();
+        second.readThrough("30", "5"::equals);
+        second.spout.fail(second.open.get("5"));
+        expect(List.of("5"), second.readThrough("5", "5"::equals));
+        second.spout.fail(second.open.get("5"));
+        second.spout.close();
+        topic.write(List.of("31"));
+        expect(List.of("5", "31"), topic.update().finish("31"));
+    }
+
+    static void transactionsLoseNothing() throws Exception {
+        Topic topic = new Topic(2);
+        try (Producer<String, String> producer = topic.producer(Map.of("transactional.id", topic.name))) {
+            producer.initTransactions();
+            for (String value : List.of("2", "aborted", "3", "4")) {
+                producer.beginTransaction();
+                topic.send(producer, List.of(value));
+                if (value.equals("aborted")) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                }
+            }
+        }
+        KafkaSpoutConfig<String, String> config = topic.config("EARLIEST").setProp("isolation.level", "read_committed").build();
+        expect(Topic.numbers(0, 5), new Run(new KafkaSpout<>(config), "words-1-100", Map.of()).finish("4", Set.of("1", "3")::contains));
+        topic.write(List.of("5"));
+        expect(List.of("1", "3", "5"), new Run(new KafkaSpout<>(config), "words-2-200", Topic.UPDATE).finish("5"));
+    }
+
+    static void filteredRecordsLoseNothing() throws Exception {
+        Topic topic = new Topic(30);
+        KafkaSpoutConfig<String, String> config = topic.config("EARLIEST")
+                .setRecordTranslator(record -> record.offset() % 2 == 0 ? null : new Values(record.value()), new Fields("value")).build();
+        new Run(new KafkaSpout<>(config), "words-1-100", Map.of()).finish("29", Set.of("5", "21")::contains);
+        topic.write(List.of("30", "31"));
+        expect(List.of("5", "21", "31"), new Run(new KafkaSpout<>(config), "words-2-200", Topic.UPDATE).finish("31"));
+    }
+
+    static void compactionLosesNothing() throws Exception {
+        Topic topic = new Topic(Map.of("cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0"));
+        topic.write(List.of("a-1", "b-1", "c-1", "d-1"));
+        topic.submit().finish("d-1", Set.of("a-1", "c-1")::contains);
+        topic.write(List.of("a-2"));
+        List<String> want = new ArrayList<>(List.of("c-1", "a-2"));
+        Run.await("the compaction", () -> {
+            want.add("filler" + want.size()); // Only a further record ends a segment.
+            topic.write(want.subList(want.size() - 1, want.size()));
+            return !topic.firstValue().equals("a-1");
+        });
+        expect(want, topic.update().finish(want.get(want.size() - 1)));
+        expect(want.size() + 3L, topic.committed().offset());
+    }
+
+    /** Kafka deletes a group's offsets with their topic, but a mirror or a backup may bring them back. */
+    static void aTopicThatIsCreatedAgainLosesNothing() throws Exception {
+        Topic topic = new Topic(30);
+        topic.submit().finish("29", "0"::equals);
+        OffsetAndMetadata before = topic.committed();
+        topic.createAgain();
+        topic.write(Topic.numbers(100, 140));
+        topic.setOffset(before.offset(), before.metadata());
+        expect(Topic.numbers(100, 140), topic.update().finish("139"));
+    }
+
+    /** Storm's own metadata has the thread's name, which here leaves no room for ranges. */
+    static void aBrokerThatRefusesTheRangesGetsTheOffset() throws Exception {
+        Topic topic = new Topic(30);
+        Thread.currentThread().setName("x".repeat(4020));
+        Run first = topic.submit();
+        Thread.currentThread().setName("main");
+        first.finish("29", "5"::equals);
+        expect(5L, topic.committed().offset());
+        expectNotice(first, "offset.metadata.max.bytes");
+    }
+
+    static void aGroupWithoutOffsetsGetsANotice() throws Exception {
+        expectNotice(new Topic(1).update(), "Give the spout a fixed group.id");
+    }
+
+    static void aSubclassThatOverridesAckSkipsNothing() throws Exception {
+        Run second = new Run(new Acking(withAGap().config("EARLIEST").build()), "words-2-200", Topic.UPDATE);
+        expect(Topic.numbers(5, 31), second.finish("30"));
+        expectNotice(second, "overrides nextTuple or ack");
+    }
+
+    static void withoutAckersTheSpoutRunsAsOnStorm() throws Exception {
+        Map<String, Object> conf = new HashMap<>(Topic.UPDATE);
+        conf.put("topology.acker.executors", 0);
+        Run second = withAGap().start("EARLIEST", "words-2-200", conf);
+        expect(Topic.numbers(0, 31), second.finish("30"));
+        expectNotice(second, "no ackers");
+    }
+
+    static void anUnknownConnectorRunsAsOnStorm() throws Exception {
+        Run second = withAGap().update();
+        expect(Topic.numbers(0, 31), second.finish("30"));
+        expectNotice(second, "Use storm-kafka-client 2.x");
+    }
+
+    private static final class Acking extends KafkaSpout<String, String> {
+        Acking(KafkaSpoutConfig<String, String> config) {
+            super(config);
+        }
+
+        @Override
+        public void ack(Object messageId) {
+            super.ack(messageId);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file runs java/Scenarios.java, which drives the wrapped spout record by record, with each release of the connector.
+
+package kafka
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/kafkatest"
+)
+
+const unknownConnector = "anUnknownConnectorRunsAsOnStorm"
+
+// scenarios returns the names of the scenarios for a recognized connector.
+func scenarios(t *testing.T) (names []string) {
+	t.Helper()
+	source, err := os.ReadFile("java/Scenarios.java")
+	must(t, err)
+	for _, match := range regexp.MustCompile(`(?m)^    static void (\w+)\(\)`).FindAllSubmatch(source, -1) {
+		names = append(names, string(match[1]))
+	}
+	if !slices.Contains(names, unknownConnector) {
+		t.Fatalf("the scenarios are %q", names)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == unknownConnector })
+}
+
+func TestTheSpoutRecordByRecord(t *testing.T) {
+	kafkatest.Need(t)
+	testbed.JVMs(t, 2)
+	broker := startBroker(t)
+	t.Run("2.8", func(t *testing.T) { runScenarios(t, broker, filepath.Join(broker.Jars, "spout"), scenarios(t)...) })
+	few := []string{"anUpdateContinuesWithEachStrategy", "aSecondCrashAmongTheRangesLosesNothing", "aRetryRepeatsOnlyItsRecord", "compactionLosesNothing"}
+	for release, names := range map[string][]string{"2.4.0": few, "2.2.1": few, "1.2.4": {unknownConnector}} {
+		t.Run(release, func(t *testing.T) {
+			connector := testbed.Need(t, func() (string, error) { return testbed.Find("", "build/kafka-spouts/"+release, "", "make kafka-older") })
+			runScenarios(t, broker, connector, names...)
+		})
+	}
+}
+
+func runScenarios(t *testing.T, broker *kafkatest.Broker, connector string, names ...string) {
+	t.Helper()
+	root, err := testbed.Root()
+	must(t, err)
+	classes := t.TempDir()
+	library := filepath.Join(root, "internal", "runtimes", "jars", "gust-state.jar")
+	path := strings.Join([]string{testbed.Need(t, testbed.Home) + "/lib-worker/*", connector + "/*", library, classes}, ":")
+	run := func(argv ...string) string {
+		said, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", argv[0], err, said)
+		}
+		return string(said)
+	}
+	run("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-d", classes, "-cp", path, "java/Run.java", "java/Topic.java", "java/Scenarios.java")
+	java := []string{"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dbrokers=" + broker.Plain, "-cp", path, "Scenarios"}
+	said := run(append(java, names...)...)
+	failed := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return strings.Contains(said, "passed "+name+"\n") })
+	if len(failed) > 0 {
+		t.Errorf("%q have not passed:\n%s", failed, said)
+	}
+}
