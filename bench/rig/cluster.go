@@ -6,6 +6,7 @@ package rig
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,6 +56,10 @@ type Shape struct {
 	Standby bool
 	// Env is added to the daemons' environment.
 	Env []string
+	// Binary replaces the gust of the daemons, unless it is "".
+	Binary string
+	// FastPath leaves the fast path at its default, which is on.
+	FastPath bool
 	// Login is how clients log in to Nimbus, or nil.
 	Login *thriftauth.Client
 }
@@ -81,12 +86,12 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 	if err := errors.Join(os.RemoveAll(c.dir), os.MkdirAll(c.Out(), 0o755)); err != nil {
 		return nil, fmt.Errorf("prepare cluster: %w", err)
 	}
-	if kind.IsGust() { // A row that measures the fast path asks for it, and the others compare the same workers on both sides.
+	if kind.IsGust() && !shape.FastPath { // A row that measures the fast path asks for it, and the others compare the same workers on both sides.
 		shape.Conf = append([]string{gustcluster.StormWorkers}, shape.Conf...)
 	}
 	nodes := map[string]int{standbyName: len(shape.Hosts) + 1}
 	o := gustcluster.Options{
-		Dir: c.dir, Binary: s.Gust, Home: s.Home, Plain: true, Dev: kind == Gust, DevDir: c.folder(0),
+		Dir: c.dir, Binary: cmp.Or(shape.Binary, s.Gust), Home: s.Home, Plain: true, Dev: kind == Gust, DevDir: c.folder(0),
 		HostDir:     func(daemon string) string { return c.folder(nodes[daemon]) },
 		Supervisors: map[string]string{}, Slots: shape.Slots, Center: shape.Center, More: shape.Conf,
 		Env: append([]string{"XDG_CACHE_HOME=" + filepath.Join(c.dir, "cache")}, shape.Env...), // where AwaitArchive finds what this cluster has made
@@ -109,6 +114,12 @@ func (c *Cluster) folder(i int) string { return filepath.Join(c.dir, fmt.Sprintf
 
 // Supervisors is how many the cluster has.
 func (c *Cluster) Supervisors() int { return len(c.shape.Hosts) }
+
+// RunningWorkers returns the workers of all topologies.
+func (c *Cluster) RunningWorkers() ([]gustcluster.Worker, error) { return c.launcher.Workers() }
+
+// HostOf returns the host name of a worker's supervisor.
+func (c *Cluster) HostOf(w gustcluster.Worker) string { return c.launcher.Supervisors[w.Supervisor] }
 
 // Out is where the spouts of the bench topology write.
 func (c *Cluster) Out() string { return filepath.Join(c.dir, "out") }
