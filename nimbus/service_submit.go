@@ -107,7 +107,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		stem += "-" + n.cfg.Site.Name // The id must be unique across sites.
 	}
 	sub := submission{id: n.newID(stem), name: name, replaces: r.Replaces}
-	if sub.owner, sub.principal, err = n.submitter(ctx, name); err != nil {
+	if sub.owner, sub.principal, err = (owners{n}).submitter(ctx, name); err != nil {
 		return nil, n.guard.Record(ctx, name, err)
 	}
 	defaults, err := n.admission.ReleaseConf(topo)

@@ -90,7 +90,7 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {
 			return nil, err
 		}
-	} else if sub.owner, err = n.defaultOwner(ctx, d.Peer, sub.name); err != nil {
+	} else if sub.owner, err = (owners{n}).defaultOwner(ctx, d.Peer, sub.name); err != nil {
 		return nil, err
 	}
 	if key := config.StormMessagingNettyAuthentication; n.cfg.Conf.Bool(key, false) {

@@ -43,9 +43,13 @@ func certificateUser(conf config.Conf) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
+// owners decides who owns a new topology.
+type owners struct{ n *Nimbus }
+
 // submitter returns the owner and the principal of a new topology. Like Storm 2.8, a secured Nimbus stores the user's name as both. One
 // that is open to anonymous callers takes only certificates for an owner, and only if storm.principal.tolocal says how.
-func (n *Nimbus) submitter(ctx context.Context, name string) (owner, principal string, err error) {
+func (o owners) submitter(ctx context.Context, name string) (owner, principal string, err error) {
+	n := o.n
 	if user := n.guard.User(ctx); user != "" {
 		if err := localstate.CheckName("owner", user); err != nil {
 			return "", "", apierr.Denied(fmt.Sprintf("%q cannot own a topology (%v); set %s", user, err, config.StormPrincipalTolocal))
@@ -60,7 +64,7 @@ func (n *Nimbus) submitter(ctx context.Context, name string) (owner, principal s
 		if localstate.CheckName("owner", owner) != nil {
 			return "", "", apierr.Denied(fmt.Sprintf("%s finds no user's name in the certificate of %s", certificateKey, principal))
 		}
-	} else if owner, err = n.defaultOwner(ctx, "", name); err != nil {
+	} else if owner, err = o.defaultOwner(ctx, "", name); err != nil {
 		return "", "", err
 	}
 	if owner == "root" && n.cfg.Conf.Bool(config.SupervisorRunWorkerAsUser, false) {
@@ -72,7 +76,8 @@ func (n *Nimbus) submitter(ctx context.Context, name string) (owner, principal s
 
 // defaultOwner returns the owner of a topology that comes without a user. home is the site that has sent it, or "". Keyed states are named
 // by their owner, so a topology keeps its owner when the user that runs Nimbus changes.
-func (n *Nimbus) defaultOwner(ctx context.Context, home, name string) (string, error) {
+func (o owners) defaultOwner(ctx context.Context, home, name string) (string, error) {
+	n := o.n
 	if n.cfg.Conf.Bool(config.SupervisorRunWorkerAsUser, false) { // The owner then chooses the account of the workers.
 		return n.cfg.User, nil
 	}

@@ -122,8 +122,8 @@ func (n *Nimbus) connectParts() {
 		Drains: n.drain, Sites: sites, States: n.states, Log: n.log, Now: n.now,
 	}
 	n.stateCalls.Deps = states.Deps{
-		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: n.submitter,
-		Cluster: n.cluster, Sites: sites, Gateway: n.multisite, PartOwner: n.defaultOwner,
+		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: owners{n}.submitter,
+		Cluster: n.cluster, Sites: sites, Gateway: n.multisite, PartOwner: owners{n}.defaultOwner,
 		Refuse: func(ctx context.Context, operation string, scope relay.Scope, why error) error {
 			return n.guard.RecordStates(ctx, operation, scope, why)
 		},
