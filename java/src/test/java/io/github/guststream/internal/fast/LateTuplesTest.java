@@ -48,7 +48,8 @@ class LateTuplesTest {
             bolt.withTimestampExtractor(tuple -> tuple.getLong(0));
             Map<String, Object> conf = new HashMap<>(bolt.getComponentConfiguration());
             conf.put(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS, 60);
-            TopologyContext context = new TopologyContext(null, conf, Map.of(), null, null, null, null, null, null, 1, null, null, null, null, null, null, null, null) {
+            TopologyContext context = new TopologyContext(null, conf, Map.of(), null, null, null, null, null, null, 1,
+                    null, null, null, null, null, null, null, null) {
                 @Override
                 public Map<GlobalStreamId, Grouping> getThisSources() {
                     return Map.of(STREAM, new Grouping());
