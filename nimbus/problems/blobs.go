@@ -36,7 +36,7 @@ func (l check) blobs() {
 	b := l.Blobs
 	if len(b.Missing) > 0 {
 		l.add(nil, monitor.Problem{
-			Kind: "blobs-missing", Severity: monitor.Critical, What: "no running Nimbus has the latest version of " + count(len(b.Missing), "blob"),
+			Kind: monitor.ProblemBlobsMissing, Severity: monitor.Critical, What: "no running Nimbus has the latest version of " + count(len(b.Missing), "blob"),
 			Why: "their holders are down or have lost their disks; among them: " + strings.Join(b.Missing[:min(len(b.Missing), maxMissingKeys)], ", "),
 			Advice: "start the other Nimbuses; to give those versions up, upload each blob with storm blobstore create or remove it with " +
 				"storm blobstore delete, and submit their topologies again",
@@ -48,14 +48,14 @@ func (l check) blobs() {
 			files = append(files, fmt.Sprintf("%.*s on %s", longestName, c.File, c.Nimbus))
 		}
 		l.add(nil, monitor.Problem{
-			Kind: "blobs-conflict", Severity: monitor.Critical, What: "the Nimbuses had different versions of a blob, and the older one may be in use",
+			Kind: monitor.ProblemBlobsConflict, Severity: monitor.Critical, What: "the Nimbuses had different versions of a blob, and the older one may be in use",
 			Why:    "the cluster state did not say which is newer, so the leader's is used; the others were kept, among them " + strings.Join(files, ", "),
 			Advice: "if a file has the right version, upload it with storm blobstore update, or repeat its topology's last rebalance; then move it out of that directory",
 		})
 	}
 	if b.Short > 0 {
 		l.add(nil, monitor.Problem{
-			Kind: "blobs-under-replicated", Severity: monitor.Warning, What: "not every Nimbus has " + count(b.Short, "blob"),
+			Kind: monitor.ProblemBlobsUnderReplicated, Severity: monitor.Warning, What: "not every Nimbus has " + count(b.Short, "blob"),
 			Why:    "they have not reached " + strings.Join(b.Behind, ", "),
 			Advice: "check the log and the disk of that Nimbus, and that the Nimbuses can reach each other on nimbus.thrift.port",
 		})
@@ -65,7 +65,7 @@ func (l check) blobs() {
 func (l check) topologyBlobs(t *Topology) {
 	if t.BlobReplicas < t.MinBlobReplicas && t.Broken == "" {
 		l.add(t, monitor.Problem{
-			Kind: "blobs-under-replicated", Severity: monitor.Warning, What: "the topology's blobs have " + count(t.BlobReplicas, "replica"),
+			Kind: monitor.ProblemBlobsUnderReplicated, Severity: monitor.Warning, What: "the topology's blobs have " + count(t.BlobReplicas, "replica"),
 			Why:    fmt.Sprintf("topology.min.replication.count is %d, and the number of running Nimbuses is %d", t.MinBlobReplicas, l.Blobs.Nimbuses),
 			Advice: "start another Nimbus, which then fetches the blobs",
 		})

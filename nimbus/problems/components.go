@@ -37,7 +37,7 @@ func (l check) components(t *Topology) {
 	}
 	for _, c := range t.Crashes {
 		l.add(t, monitor.Problem{
-			Kind: "child-restarting", Severity: monitor.Critical, Where: monitor.Where{Component: c.Component, Host: c.Host, Port: c.Port},
+			Kind: monitor.ProblemChildRestarting, Severity: monitor.Critical, Where: monitor.Where{Component: c.Component, Host: c.Host, Port: c.Port},
 			What: "the process of " + quoted(c.Component) + " keeps restarting", Why: fmt.Sprintf("%s in a row: %s", count(c.Restarts, "restart"), c.Why),
 			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), c.Host, c.Port),
 		})
@@ -80,7 +80,7 @@ func (l check) components(t *Topology) {
 func (l check) stalled(t *Topology, s Stall) {
 	after := downstream(t.Flow, s.Component)
 	p := monitor.Problem{
-		Kind: "stalled", Severity: monitor.Warning, Where: monitor.Where{Component: s.Component}, Since: l.Now.Add(-s.Wait).UnixMilli(),
+		Kind: monitor.ProblemStalled, Severity: monitor.Warning, Where: monitor.Where{Component: s.Component}, Since: l.Now.Add(-s.Wait).UnixMilli(),
 		What: "bolt " + s.Component + " does not get to its tuples", Why: fmt.Sprintf("some have waited for it for %v or longer", s.Wait.Round(time.Second)),
 		Advice: "take a stack dump on its worker's page in the web UI to see what a Java or Go bolt waits for, and read the worker.log",
 	}
@@ -149,7 +149,7 @@ func (t *Topology) endedWorker(c *monitor.Component) bool {
 func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent && !t.endedWorker(c) {
 		l.add(t, monitor.Problem{
-			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
+			Kind: monitor.ProblemErrors, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
 			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),
 			Advice: cmp.Or(kryoAdvice(e.Text), fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), e.Host, e.Port)),
 		})
@@ -165,7 +165,7 @@ func failedPart(c *monitor.Component) float64 {
 
 func (l check) failing(t *Topology, c *monitor.Component, failers []string) {
 	p := monitor.Problem{
-		Kind: "failing", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
+		Kind: monitor.ProblemFailing, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
 		What: fmt.Sprintf("%.0f%% of the tuples of %s %s fail", 100*failedPart(c), c.Kind, c.ID), Advice: "read the errors and logs of the bolts that fail them",
 	}
 	if failedPart(c) >= criticalFail {
@@ -228,19 +228,19 @@ func (l check) overloaded(t *Topology, c *monitor.Component) {
 		why += "; its queue has " + count(int(c.Queued), "tuple")
 	}
 	l.keep(t, monitor.Problem{
-		Kind: "overloaded", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID}, What: "bolt " + c.ID + " is overloaded",
+		Kind: monitor.ProblemOverloaded, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID}, What: "bolt " + c.ID + " is overloaded",
 		Why: why, Advice: advice,
 	}, swings)
 }
 
 func (l check) straggler(t *Topology, s Straggler) {
 	p := monitor.Problem{
-		Kind: "straggler", Severity: monitor.Warning, Where: s.Where, Since: s.Since.UnixMilli(), Why: s.Why,
+		Kind: monitor.ProblemStraggler, Severity: monitor.Warning, Where: s.Where, Since: s.Since.UnixMilli(), Why: s.Why,
 		What: fmt.Sprintf("task %d of %q is behind its siblings", s.Task, s.Component), Advice: "find out what makes its tuples heavier",
 	}
 	switch {
 	case s.Skew:
-		p.Kind = "skew"
+		p.Kind = monitor.ProblemSkew
 		p.What = fmt.Sprintf("task %d of %q gets more than its share", s.Task, s.Component)
 		p.Advice = "group by fields whose values are more even, or aggregate before the grouping"
 	case s.Machine:

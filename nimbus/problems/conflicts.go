@@ -22,7 +22,7 @@ func (l check) idleConflicts() {
 
 func (s State) conflict(topology string, where monitor.Where) monitor.Problem {
 	p := monitor.Problem{
-		Kind: "state-conflict", Severity: monitor.Critical, Where: where,
+		Kind: monitor.ProblemStateConflict, Severity: monitor.Critical, Where: where,
 		What:   fmt.Sprintf("the keyed state of %s of %q in topology %s has conflicting histories", count(s.Conflicting, "task"), s.Component, topology),
 		Why:    fmt.Sprintf("the cluster state does not account for the data on %s; nothing was deleted", strings.Join(s.Holders, ", ")),
 		Advice: fmt.Sprintf("compare them with gust state conflicts %s, then choose one with gust state resolve %[1]s --keep current|other", topology),
@@ -37,7 +37,7 @@ func (s State) conflict(topology string, where monitor.Where) monitor.Problem {
 func (l check) orphans() {
 	for _, topology := range l.Vanished {
 		l.add(nil, monitor.Problem{
-			Kind: "state-orphaned", Severity: monitor.Critical, Where: monitor.Where{Component: topology},
+			Kind: monitor.ProblemStateOrphaned, Severity: monitor.Critical, Where: monitor.Where{Component: topology},
 			What:   fmt.Sprintf("topology %s has keyed state, but is missing from the cluster state", topology),
 			Why:    "ZooKeeper has lost its data or was restored from a backup",
 			Advice: "submit it again, or give the state up with: gust state rm " + topology + " --all-machines",

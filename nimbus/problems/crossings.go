@@ -20,17 +20,24 @@ func (l check) crossing(t *Topology, c *monitor.Crossing) {
 	p := monitor.Problem{Where: monitor.Where{Component: c.Outbox}, Severity: monitor.Warning}
 	switch {
 	case c.State == monitor.CrossingHalted:
-		p.Kind, p.Severity, p.What, p.Why = "edge-halted", monitor.Critical, edge+" has halted", c.Reason
+		p.Kind = monitor.ProblemEdgeHalted
+		p.Severity = monitor.Critical
+		p.What = edge + " has halted"
+		p.Why = c.Reason
 		p.Advice = "run the same build in both sites, or restore the state that was lost; see docs/multi-site/dataflows.md"
 	case c.State == monitor.CrossingUnreachable && (c.Full || c.DownMillis >= crossingPatience.Milliseconds()):
-		p.Kind, p.Since, p.What = "edge-unreachable", l.Now.UnixMilli()-c.DownMillis, edge+" has no connection"
+		p.Kind = monitor.ProblemEdgeUnreachable
+		p.Since = l.Now.UnixMilli() - c.DownMillis
+		p.What = edge + " has no connection"
 		p.Why = cmp.Or(c.Reason, "site "+c.To+" does not read it")
 		if c.Holding {
 			p.Why += fmt.Sprintf("; site %s holds event time back, so the state of %q grows with every open window", c.From, c.Operator)
 		}
 		p.Advice = "check the link (gust site ls) and the workers in both sites; the records wait in site " + c.From
 	case c.Full:
-		p.Kind, p.What, p.Why = "edge-full", edge+" is full", "the link or site "+c.To+" is slower than the sources"
+		p.Kind = monitor.ProblemEdgeFull
+		p.What = edge + " is full"
+		p.Why = "the link or site " + c.To + " is slower than the sources"
 		p.Advice = "send less by filtering or aggregating in site " + c.From + ", or set compress for the peer"
 	default:
 		return

@@ -59,7 +59,7 @@ func subject(r *monitor.Replica, distinguish bool) string {
 
 func (l check) halted(t *Topology, r *monitor.Replica, alone bool) {
 	l.add(t, monitor.Problem{
-		Kind: "dataflow-halted", Severity: monitor.Critical, What: subject(r, alone) + " has halted", Why: r.Reason,
+		Kind: monitor.ProblemDataflowHalted, Severity: monitor.Critical, What: subject(r, alone) + " has halted", Why: r.Reason,
 		Advice: "remove the cause, and then restart one of its workers, or kill it and submit it again; it continues from its last checkpoint",
 	})
 }
@@ -74,7 +74,7 @@ func (l check) checkpoints(t *Topology, r *monitor.Replica, replicated bool) {
 		return
 	}
 	p := monitor.Problem{
-		Kind: "checkpoints-stalled", Severity: monitor.Warning, Since: l.Now.UnixMilli() - r.WaitMillis,
+		Kind: monitor.ProblemCheckpointsStalled, Severity: monitor.Warning, Since: l.Now.UnixMilli() - r.WaitMillis,
 		What:   subject(r, replicated) + " commits no checkpoints",
 		Why:    fmt.Sprintf("none for %d s, and it is %s", r.WaitMillis/1000, r.Phase),
 		Advice: "look for an error, a dead worker or a slow stage; a transactional sink's output appears only with a commit",
@@ -91,7 +91,7 @@ func (l check) checkpoints(t *Topology, r *monitor.Replica, replicated bool) {
 func (l check) unreachableSource(t *Topology, s *monitor.Stage) {
 	if s.Unreachable > 0 {
 		l.add(t, monitor.Problem{
-			Kind: "source-unreachable", Severity: monitor.Critical, Where: monitor.Where{Component: s.ID}, What: "source " + s.ID + " cannot reach its input",
+			Kind: monitor.ProblemSourceUnreachable, Severity: monitor.Critical, Where: monitor.Where{Component: s.ID}, What: "source " + s.ID + " cannot reach its input",
 			Why:    fmt.Sprintf("there is no answer for %d of its %d splits, so its backlog is unknown", s.Unreachable, s.Splits),
 			Advice: "check the system that it reads from, and the network; the stage's error has the cause",
 		})
@@ -114,7 +114,7 @@ func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 		why = "all cores of a worker are busy, and this stage takes the largest share of them; a further worker needs another machine"
 	}
 	l.keep(t, monitor.Problem{
-		Kind: "overloaded", Severity: monitor.Warning, Where: monitor.Where{Component: s.ID}, What: "stage " + s.ID + " is overloaded",
+		Kind: monitor.ProblemOverloaded, Severity: monitor.Warning, Where: monitor.Where{Component: s.ID}, What: "stage " + s.ID + " is overloaded",
 		Why: why, Advice: advice,
 	}, swings)
 }

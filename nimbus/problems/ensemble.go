@@ -27,7 +27,7 @@ func (l check) ensemble() {
 	serving := size - len(l.Ensemble.Down)
 	for _, m := range l.Ensemble.Down {
 		l.add(nil, monitor.Problem{
-			Kind: "zookeeper-down", Severity: monitor.Warning, Key: m.Server, What: "the ZooKeeper server " + m.Server + " is down",
+			Kind: monitor.ProblemZooKeeperDown, Severity: monitor.Warning, Key: m.Server, What: "the ZooKeeper server " + m.Server + " is down",
 			Why:    fmt.Sprintf("%s; %d of %d members serve, and the cluster stops with fewer than %d", m.Why, serving, size, size/2+1),
 			Advice: "start it again, or read its log and check that Nimbus reaches it; stop no other member until then",
 		})

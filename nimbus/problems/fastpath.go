@@ -26,7 +26,7 @@ func (l check) fastPathOff(t *Topology) {
 	}
 	n := t.FastPathNotices[0]
 	l.add(t, monitor.Problem{
-		Kind: "fast-path-off", Severity: monitor.Notice,
+		Kind: monitor.ProblemFastPathOff, Severity: monitor.Notice,
 		What:   "Java workers run without the fast path, at Storm's speed",
 		Why:    rootcause.Abridged(fmt.Sprintf("the worker on %s:%d has turned it off, because %s", n.Host, n.Port, n.Reason), monitor.LongestWhy),
 		Advice: "remove the cause, which can take another release of Storm or gust, or update the topology with " + config.GustWorkerJavaFast + " set to false",

@@ -32,13 +32,13 @@ func (l check) fieldNotices(t *Topology) {
 		switch {
 		case !n.Restored:
 			why, advice, _ := strings.Cut(n.Text, ". ")
-			p.Kind = "state-inexact"
+			p.Kind = monitor.ProblemStateInexact
 			p.Severity = monitor.Notice
 			p.What = fmt.Sprintf("kept state can be inexact after a restart, because of the component %q", n.Component)
 			p.Why = rootcause.Abridged(why, monitor.LongestWhy)
 			p.Advice = rootcause.Abridged(advice, monitor.LongestWhy)
 		case loops && l.Now.Sub(n.Time) < recent:
-			p.Kind = "state-suspect"
+			p.Kind = monitor.ProblemStateSuspect
 			p.Severity = monitor.Warning
 			p.What = "each new worker restores the state " + n.Component + "/fields, with which the bolt keeps failing"
 			p.Why = rootcause.Abridged(n.Text, monitor.LongestWhy)
@@ -65,7 +65,7 @@ func (l check) commitBound(t *Topology) {
 		id := t.Flow.Components[i].ID
 		if share := t.CommitBound[id]; share >= limiting {
 			l.keep(t, monitor.Problem{
-				Kind: "commit-bound", Severity: monitor.Notice, Where: monitor.Where{Component: id},
+				Kind: monitor.ProblemCommitBound, Severity: monitor.Notice, Where: monitor.Where{Component: id},
 				What: "the commits of the kept fields of " + quoted(id) + " limit the rate",
 				Why:  fmt.Sprintf("for %.0f%% of the time, tuples that only wait for a commit use up topology.max.spout.pending", 100*min(share, 1)),
 				Advice: fmt.Sprintf("if the spouts can keep more tuples in memory, update the topology with %s set to %d or more",

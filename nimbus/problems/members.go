@@ -58,7 +58,7 @@ func (l check) unreachableMember(t *Topology, m *MemberSite) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: "member-away", Severity: monitor.Warning, Where: monitor.Where{Site: m.Site}, Since: l.Away[i].Since.UnixMilli(),
+		Kind: monitor.ProblemMemberAway, Severity: monitor.Warning, Where: monitor.Where{Site: m.Site}, Since: l.Away[i].Since.UnixMilli(),
 		What: "site " + m.Site + ", which runs a part of the topology, is unreachable",
 		Why:  cmp.Or(l.Away[i].Why, "it does not answer") + "; the state of its workers is unknown",
 		Advice: "check its gateway and the network path to it (gust site ls); if it is lost, " +
@@ -71,7 +71,7 @@ func (l check) memberFault(t *Topology, m *MemberSite, f multisite.Fault) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: "member-worker", Severity: monitor.Critical, Where: monitor.Where{Site: m.Site}, Key: fmt.Sprintf("%s/%s/%d", f.Kind, f.Host, f.Port),
+		Kind: monitor.ProblemMemberWorker, Severity: monitor.Critical, Where: monitor.Where{Site: m.Site}, Key: fmt.Sprintf("%s/%s/%d", f.Kind, f.Host, f.Port),
 		What: "in site " + m.Site + ", " + f.What, Why: f.Why, Advice: "in site " + m.Site + ", " + f.Advice,
 	})
 }
@@ -87,13 +87,13 @@ func (l check) source(t *Topology, m *MemberSite, s multisite.Source) {
 	switch {
 	case s.GivenUp:
 		add(monitor.Problem{
-			Kind: "window-incomplete", Severity: monitor.Critical, Since: s.SilentSince, What: window + " goes on without site " + s.Site,
+			Kind: monitor.ProblemWindowIncomplete, Severity: monitor.Critical, Since: s.SilentSince, What: window + " goes on without site " + s.Site,
 			Why:    "nothing has arrived from there for longer than gust.topology.border.wait.secs, so its tuples will be late",
 			Advice: "check the link between the two sites with gust site ls",
 		})
 	case s.SilentSince != 0 && l.Now.Sub(time.UnixMilli(s.SilentSince)) >= waitPatience:
 		add(monitor.Problem{
-			Kind: "window-waiting", Severity: monitor.Warning, Since: s.SilentSince, What: window + " waits for site " + s.Site,
+			Kind: monitor.ProblemWindowWaiting, Severity: monitor.Warning, Since: s.SilentSince, What: window + " waits for site " + s.Site,
 			Why: "that site is unreachable or its workers have not started, so the tuples of all sites wait in their gateways",
 			Advice: "check the link between the two sites with gust site ls; if the site is lost, update the topology with a placement " +
 				"that does not name it; gust.topology.border.wait.secs limits such a wait",
@@ -101,14 +101,14 @@ func (l check) source(t *Topology, m *MemberSite, s multisite.Source) {
 	}
 	if s.Unordered {
 		add(monitor.Problem{
-			Kind: "window-unordered", Severity: monitor.Notice, What: window + " does not wait for site " + s.Site,
+			Kind: monitor.ProblemWindowUnordered, Severity: monitor.Notice, What: window + " does not wait for site " + s.Site,
 			Why:    "its tuples have no stamps, because an older release of gust sends them or has buffered them",
 			Advice: "upgrade the gateway and Nimbus of site " + s.Site + "; until then, a delay makes its tuples late",
 		})
 	}
 	if s.AheadSecs != 0 {
 		add(monitor.Problem{
-			Kind: "site-clock", Severity: monitor.Warning, What: "the clocks of the gateways in sites " + s.Site + " and " + m.Site + " differ",
+			Kind: monitor.ProblemSiteClock, Severity: monitor.Warning, What: "the clocks of the gateways in sites " + s.Site + " and " + m.Site + " differ",
 			Why:    fmt.Sprintf("they differ by %d s, so %s gets the sites' tuples shifted by that much", max(s.AheadSecs, -s.AheadSecs), window),
 			Advice: "synchronize the clocks of both machines, for example with NTP",
 		})
@@ -117,7 +117,7 @@ func (l check) source(t *Topology, m *MemberSite, s multisite.Source) {
 
 func (l check) disorder(t *Topology, d multisite.Disorder) {
 	l.add(t, monitor.Problem{
-		Kind: "window-order", Severity: monitor.Notice, Where: monitor.Where{Component: d.Window}, Key: d.Cause,
+		Kind: monitor.ProblemWindowOrder, Severity: monitor.Notice, Where: monitor.Where{Component: d.Window}, Key: d.Cause,
 		What: d.What(), Why: d.Why, Advice: d.Advice,
 	})
 }
@@ -128,7 +128,7 @@ func (l check) backlog(t *Topology, s monitor.BorderStream) {
 		return
 	}
 	p := monitor.Problem{
-		Kind: "border-backlog", Severity: monitor.Warning, Where: monitor.Where{Site: s.ToSite, Component: s.To}, Key: s.FromSite + "/" + s.From + "/" + s.Stream,
+		Kind: monitor.ProblemBorderBacklog, Severity: monitor.Warning, Where: monitor.Where{Site: s.ToSite, Component: s.To}, Key: s.FromSite + "/" + s.From + "/" + s.Stream,
 		Since:  l.Now.Add(-age).UnixMilli(),
 		What:   fmt.Sprintf("tuples of %s wait in site %s for %s in site %s", quoted(s.From), s.FromSite, quoted(s.To), s.ToSite),
 		Why:    fmt.Sprintf("the oldest tuple of the stream %s has waited for %v", s.Stream, age.Round(time.Second)),

@@ -32,7 +32,7 @@ func (l check) versions(t *Topology) {
 	p := monitor.Problem{Severity: monitor.Notice, Since: last.Time, Advice: "gust history " + t.word() + " lists the versions and their changes"}
 	switch {
 	case last.Status == update.Failed:
-		p.Kind = "version-failed"
+		p.Kind = monitor.ProblemVersionFailed
 		p.Severity = monitor.Warning
 		p.What = fmt.Sprintf("version %d has failed, and still runs", last.Number)
 		p.Why = last.Why
@@ -46,7 +46,7 @@ func (l check) versions(t *Topology) {
 			p.Why = t.Held
 		}
 	case last.Kind == update.Reverted && l.Now.Sub(time.UnixMilli(last.Time)) < rollbackShown:
-		p.Kind = "rolled-back"
+		p.Kind = monitor.ProblemRolledBack
 		p.What = fmt.Sprintf("version %d has failed, and was rolled back to version %d", before.Number, last.Restores)
 		p.Why = before.Why
 		if !last.Status.Settled() {
@@ -54,7 +54,7 @@ func (l check) versions(t *Topology) {
 			p.What = fmt.Sprintf("version %d has failed, and is being rolled back to version %d", before.Number, last.Restores)
 		}
 	case !last.Status.Settled():
-		p.Kind = "updating"
+		p.Kind = monitor.ProblemUpdating
 		p.What = fmt.Sprintf("version %d, by %s, is %s", last.Number, last.By, last.Status)
 		p.Why = cmp.Or(last.Why, "Nimbus is replacing the previous version")
 		p.Advice = "wait; " + p.Advice
@@ -91,7 +91,7 @@ func (l check) drains() {
 			continue
 		}
 		p := monitor.Problem{
-			Kind: "drained", Severity: monitor.Notice, Where: monitor.Where{Supervisor: d.Host, Host: d.Host}, Since: d.Since.UnixMilli(),
+			Kind: monitor.ProblemDrained, Severity: monitor.Notice, Where: monitor.Where{Supervisor: d.Host, Host: d.Host}, Since: d.Since.UnixMilli(),
 			What: d.Host + " is being drained", Why: cmp.Or(d.By, "an operator") + " has drained it, so it gets no work and its slots do not count",
 			Advice: "gust drain shows what is left on it; to bring it back: gust drain " + d.Host + " --undo",
 		}
@@ -116,7 +116,7 @@ func (l check) clocks() {
 		direction = "behind"
 	}
 	p := monitor.Problem{
-		Kind: "clock-skew", Severity: monitor.Warning, Where: monitor.Where{Host: worst.Host}, What: "the clock on " + worst.Host + " differs from that of Nimbus",
+		Kind: monitor.ProblemClockSkew, Severity: monitor.Warning, Where: monitor.Where{Host: worst.Host}, What: "the clock on " + worst.Host + " differs from that of Nimbus",
 		Why:    fmt.Sprintf("it is %v %s it, which shifts the times of logs, errors and windows", worst.Ahead.Abs().Round(time.Second), direction),
 		Advice: "synchronize the clocks of both machines with NTP",
 	}

@@ -30,7 +30,7 @@ func (l check) site() {
 	l.ensemble()
 	for _, s := range l.Lost {
 		p := monitor.Problem{
-			Kind: "supervisor-lost", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
+			Kind: monitor.ProblemSupervisorLost, Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
 			What: "the supervisor on " + cmp.Or(s.Host, s.ID) + " is lost", Why: "it gives no sign of life; no work is left on it",
 			Advice: "check the machine and its network, and start the supervisor again",
 		}
@@ -41,7 +41,7 @@ func (l check) site() {
 	}
 	for _, s := range l.Silent {
 		p := monitor.Problem{
-			Kind: "supervisor-down", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
+			Kind: monitor.ProblemSupervisorDown, Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
 			What:   "the supervisor on " + cmp.Or(s.Host, s.ID) + " is down",
 			Why:    "its workers still run, but nothing restarts or stops them, and their keyed state is not served",
 			Advice: "read its log, and start the supervisor again; it adopts the workers",
@@ -55,27 +55,27 @@ func (l check) site() {
 	}
 	for _, s := range l.Full {
 		l.add(nil, monitor.Problem{
-			Kind: "state-full", Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
+			Kind: monitor.ProblemStateFull, Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
 			What: "there is no room for keyed state on " + s.Host, Why: s.Why,
 			Advice: "make room there, or " + l.moveAway(s.Supervisor),
 		})
 	}
 	for _, s := range l.Unlimited {
 		l.add(nil, monitor.Problem{
-			Kind: "limits-unenforced", Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
+			Kind: monitor.ProblemLimitsUnenforced, Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
 			What: "the resource limits of workers on " + s.Host + " are not enforced", Why: s.Why,
 			Advice: "give the supervisor control groups that it may write to, and restart its workers; see docs/operate/resource-limits.md",
 		})
 	}
 	for _, slot := range l.TakenPorts {
 		l.add(nil, monitor.Problem{
-			Kind: "port-taken", Severity: monitor.Warning, Where: slot, What: fmt.Sprintf("the slot %s:%d is not used", slot.Host, slot.Port),
+			Kind: monitor.ProblemPortTaken, Severity: monitor.Warning, Where: slot, What: fmt.Sprintf("the slot %s:%d is not used", slot.Host, slot.Port),
 			Why: "another program has its port", Advice: "stop that program, or replace the port in supervisor.slots.ports",
 		})
 	}
 	if l.OnlyEphemeral {
 		l.add(nil, monitor.Problem{
-			Kind: "state-ephemeral", Severity: monitor.Warning, What: "keyed state is only on storage that ends with its pod",
+			Kind: monitor.ProblemStateEphemeral, Severity: monitor.Warning, What: "keyed state is only on storage that ends with its pod",
 			Why:    "no supervisor has a volume, so the state is lost if they stop together, or if one is killed before it has handed its state over",
 			Advice: "mount a persistent volume at each supervisor's storm.local.dir, as gust's Helm chart does",
 		})
@@ -85,7 +85,7 @@ func (l check) site() {
 	}
 	for _, site := range slices.Sorted(maps.Keys(l.UnacceptedSites)) {
 		l.add(nil, monitor.Problem{
-			Kind: "site-unaccepted", Severity: monitor.Warning, Where: monitor.Where{Site: site},
+			Kind: monitor.ProblemSiteUnaccepted, Severity: monitor.Warning, Where: monitor.Where{Site: site},
 			What: "site " + site + " gets nothing, although it is " + l.UnacceptedSites[site], Why: "no operator of this site has accepted its key",
 			Advice: "get the fingerprint that its operator sees, and run gust site accept " + site + " FINGERPRINT",
 		})
@@ -95,7 +95,7 @@ func (l check) site() {
 
 func (s UnreachableSite) problem() monitor.Problem {
 	p := monitor.Problem{
-		Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
+		Kind: monitor.ProblemSiteAway, Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
 		What: "site " + s.Site + " is unreachable", Why: cmp.Or(s.Why, "it does not answer"),
 		Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
 	}
@@ -114,7 +114,7 @@ func (s UnreachableSite) problem() monitor.Problem {
 func (l check) gateways() {
 	if l.PeersFault != "" {
 		l.add(nil, monitor.Problem{
-			Kind: "peers-invalid", Severity: monitor.Warning, What: "a change of the site's peers is not in force", Why: l.PeersFault,
+			Kind: monitor.ProblemPeersInvalid, Severity: monitor.Warning, What: "a change of the site's peers is not in force", Why: l.PeersFault,
 			Advice: "correct that daemon's storm.yaml, or the file that it names; until then, the daemon may not start again",
 		})
 	}
@@ -124,20 +124,20 @@ func (l check) gateways() {
 	}
 	if behind != nil {
 		l.add(nil, monitor.Problem{
-			Kind: "standby-behind", Severity: monitor.Warning, What: "a standby gateway lacks acked data", Why: strings.Join(behind, "; "),
+			Kind: monitor.ProblemStandbyBehind, Severity: monitor.Warning, What: "a standby gateway lacks acked data", Why: strings.Join(behind, "; "),
 			Advice: "start that gateway, or read its log and check its disk; until it is in sync, keep the active gateway and its disk",
 		})
 	}
 	for _, h := range l.SoleHolders {
 		l.add(nil, monitor.Problem{
-			Kind: "gateway-data", Severity: monitor.Warning, Where: monitor.Where{Host: h.Host}, Key: h.Host,
+			Kind: monitor.ProblemGatewayData, Severity: monitor.Warning, Where: monitor.Where{Host: h.Host}, Key: h.Host,
 			What: h.Data + " may exist only on the gateway on " + h.Host, Why: cmp.Or(h.Why, "it has not handed them over to the active gateway"),
 			Advice: "keep its disk, and run that gateway until this problem ends; if the disk is lost, give that data up with gust site forget " + h.Host,
 		})
 	}
 	if !l.GatewaySilent.IsZero() {
 		l.add(nil, monitor.Problem{
-			Kind: "site-away", Severity: monitor.Critical, Since: l.GatewaySilent.UnixMilli(),
+			Kind: monitor.ProblemSiteAway, Severity: monitor.Critical, Since: l.GatewaySilent.UnixMilli(),
 			What: "all other sites are unreachable", Why: "this site's gateway has stopped reporting", Advice: "start gust gateway again, and read its log",
 		})
 	}
@@ -178,28 +178,28 @@ func (l check) topology(t *Topology) {
 	switch {
 	case t.Broken != "":
 		l.add(t, monitor.Problem{
-			Kind: "broken", Severity: monitor.Critical, What: "the topology cannot be scheduled", Why: t.Broken,
+			Kind: monitor.ProblemBroken, Severity: monitor.Critical, What: "the topology cannot be scheduled", Why: t.Broken,
 			Advice: "start a Nimbus that has its latest blobs, or restore them (docs/operate/backup.md); otherwise kill it and submit it again",
 		})
 	case t.Unplaced > 0:
 		l.add(t, monitor.Problem{
-			Kind: "no-slots", Severity: monitor.Critical, What: "no slot for " + count(t.Unplaced, "executor"), Why: t.Verdict,
+			Kind: monitor.ProblemNoSlots, Severity: monitor.Critical, What: "no slot for " + count(t.Unplaced, "executor"), Why: t.Verdict,
 			Advice: placementAdvice(t) + l.drainAdvice(),
 		})
 	case t.Cramped:
 		l.add(t, monitor.Problem{
-			Kind: "no-slots", Severity: monitor.Notice, What: "the topology has fewer workers than it asks for", Why: t.Verdict,
+			Kind: monitor.ProblemNoSlots, Severity: monitor.Notice, What: "the topology has fewer workers than it asks for", Why: t.Verdict,
 			Advice: crampedAdvice(t),
 		})
 	}
 	if len(t.Unsupported) > 0 && t.Flow.Dataflow != nil {
 		l.add(t, monitor.Problem{
-			Kind: "unsupported", Severity: monitor.Notice, What: "a part of the conf has no effect on a dataflow",
+			Kind: monitor.ProblemUnsupported, Severity: monitor.Notice, What: "a part of the conf has no effect on a dataflow",
 			Why: "dataflows do not support " + strings.Join(t.Unsupported, ", "), Advice: "read its metrics from Nimbus, and set that key to an empty list",
 		})
 	} else if len(t.Unsupported) > 0 {
 		l.add(t, monitor.Problem{
-			Kind: "unsupported", Severity: monitor.Warning, What: "a part of the conf has no effect on the components that run on Go workers",
+			Kind: monitor.ProblemUnsupported, Severity: monitor.Warning, What: "a part of the conf has no effect on the components that run on Go workers",
 			Why:    "Go workers do not support " + strings.Join(t.Unsupported, ", "),
 			Advice: "give every supervisor Java and a Storm home, and submit it with gust.topology.worker.engine: java",
 		})
@@ -231,7 +231,7 @@ func (l check) topology(t *Topology) {
 func (l check) worker(t *Topology, w *Worker) {
 	name := fmt.Sprintf("the worker on %s:%d", w.Host, w.Port)
 	p := monitor.Problem{
-		Kind: "worker-dead", Severity: monitor.Critical, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
+		Kind: monitor.ProblemWorkerDead, Severity: monitor.Critical, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
 		Since: l.Now.Add(-w.Silence).UnixMilli(), What: name + " is dead", Advice: "read its worker.log and the supervisor's log",
 	}
 	switch waited := l.Now.Sub(w.Placed); {
@@ -240,16 +240,22 @@ func (l check) worker(t *Topology, w *Worker) {
 	case t.isHeldByFailure(): // The problem of its version says so.
 		return
 	case t.Held != "" && waited >= startPatience:
-		p.Kind = "cannot-start"
+		p.Kind = monitor.ProblemCannotStart
 		p.Since = w.Placed.UnixMilli()
 		p.What = name + " waits for an update"
 		p.Why = t.Held
 		p.Advice = "gust history " + t.word() + " shows the step"
 	case w.Obstacle != "":
-		p.Kind, p.Since, p.What, p.Why = "cannot-start", w.Placed.UnixMilli(), name+" cannot start", w.Obstacle
+		p.Kind = monitor.ProblemCannotStart
+		p.Since = w.Placed.UnixMilli()
+		p.What = name + " cannot start"
+		p.Why = w.Obstacle
 		p.Advice = "the supervisor keeps trying to fetch the topology's files and to install its dependencies; remove the cause, or kill the topology"
 	case w.Preparing && !w.Started:
-		p.Kind, p.Severity, p.Since, p.What = "installing", monitor.Notice, w.Placed.UnixMilli(), name+" waits for its Python dependencies"
+		p.Kind = monitor.ProblemInstalling
+		p.Severity = monitor.Notice
+		p.Since = w.Placed.UnixMilli()
+		p.What = name + " waits for its Python dependencies"
 		p.Why, p.Advice = "its supervisor is installing them", "wait; the environment is built once on each machine"
 	case len(w.Restarts) >= monitor.CrashLoop:
 	case l.Now.Sub(w.Rebalanced) < startPatience:
@@ -273,7 +279,7 @@ func (l check) worker(t *Topology, w *Worker) {
 func (l check) restarts(t *Topology, w *Worker, name string) {
 	n := len(w.Restarts)
 	p := monitor.Problem{
-		Kind: "worker-restarting", Severity: monitor.Warning, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
+		Kind: monitor.ProblemWorkerRestarting, Severity: monitor.Warning, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
 		Since: w.Restarts[0].UnixMilli(), What: name + " was restarted", Advice: "read the end of its worker.log and worker.log.err",
 		Why: fmt.Sprintf("%s within ten minutes, the last %v ago", count(n, "restart"), l.Now.Sub(w.Restarts[n-1]).Round(time.Second)),
 	}
@@ -303,7 +309,7 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 
 func (l check) border(t *Topology, b Border) {
 	p := monitor.Problem{
-		Kind: "border-blocked", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
+		Kind: monitor.ProblemBorderBlocked, Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
 		Why: fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
 		Advice: fmt.Sprintf("see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide %s --from %s --to SITE",
 			t.word(), b.Site),
@@ -312,7 +318,8 @@ func (l check) border(t *Topology, b Border) {
 		p.Severity, p.What = monitor.Critical, "the buffer for site "+b.Site+" is full, and senders wait"
 	}
 	if cycle := stuckCycle(t.Flow, b); cycle != nil {
-		p.Kind, p.What = "border-deadlock", "a cycle through site "+b.Site+" has stopped with a full buffer"
+		p.Kind = monitor.ProblemBorderDeadlock
+		p.What = "a cycle through site " + b.Site + " has stopped with a full buffer"
 		p.Why = quoted(cycle...) + " feed each other, so each can wait for the next forever"
 		p.Advice = "deactivate the topology, and restart the gateways with a higher gust.gateway.buffer.mb until the cycle has drained; " +
 			"to prevent it, set topology.max.spout.pending and anchor the tuples, or let gust.shed drop one of their streams if they multiply"
@@ -327,7 +334,7 @@ func (l check) leftovers(t *Topology, b Border) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: "border-leftovers", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site},
+		Kind: monitor.ProblemBorderLeftovers, Severity: monitor.Warning, Where: monitor.Where{Site: b.Site},
 		What: "acked tuples of an earlier version wait on the gateway's disk",
 		Why:  fmt.Sprintf("%d bytes fit no input of this version, because a bolt, a stream, its fields or a grouping has changed", b.Leftovers),
 		Advice: "update to a version that has that input again; to give them up, stop the gateway and delete the directory in gateway/ " +
@@ -355,7 +362,7 @@ func stuckCycle(f *monitor.Flow, b Border) (cycle []string) {
 
 func (l check) shedding(t *Topology, b Border) {
 	l.keep(t, monitor.Problem{
-		Kind: "border-shedding", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are dropped at the border to site " + b.Site,
+		Kind: monitor.ProblemBorderShedding, Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are dropped at the border to site " + b.Site,
 		Why:    fmt.Sprintf("%d so far were shed for lack of room or kept failing, as the topology's conf allows", b.GivenUp),
 		Advice: "gust site ls names the streams; give the site that takes them more workers or a faster link",
 	}, bursts)
@@ -371,7 +378,7 @@ func (s *State) where(t *Topology) monitor.Where {
 }
 
 func (l check) recovery(t *Topology, s State) {
-	p := monitor.Problem{Kind: "state-recovering", Where: s.where(t)}
+	p := monitor.Problem{Kind: monitor.ProblemStateRecovering, Where: s.where(t)}
 	switch {
 	case s.Waiting > 0:
 		p.Severity = monitor.Critical
@@ -436,7 +443,7 @@ func (l check) replicas(t *Topology, s State) {
 		owner = quoted(s.Component)
 	}
 	p := monitor.Problem{
-		Kind: "state-no-copy", Severity: monitor.Notice, Where: s.where(t),
+		Kind: monitor.ProblemStateNoCopy, Severity: monitor.Notice, Where: s.where(t),
 		What: fmt.Sprintf("the keyed state of %s of %s has no replica", count(s.Bare, "task"), owner),
 		Why:  "no other supervisor has confirmed the missing replicas yet", Advice: "see gust state ls; if it lasts, check the room on the other supervisors",
 	}

@@ -25,11 +25,12 @@ type PluginFault struct {
 func (l check) plugins() {
 	for _, f := range l.Plugins {
 		p := monitor.Problem{
-			Kind: "plugin-failed", Severity: monitor.Warning, Where: monitor.Where{Component: f.Service}, Since: f.Since.UnixMilli(),
+			Kind: monitor.ProblemPluginFailed, Severity: monitor.Warning, Where: monitor.Where{Component: f.Service}, Since: f.Since.UnixMilli(),
 			What: f.What, Why: f.Why, Advice: "read the plug-in's output in Nimbus's log; running workers are not affected",
 		}
 		if f.Topology != "" {
-			p.Kind, p.Where = "assignment-refused", monitor.Where{Topology: f.Topology, Name: f.Name}
+			p.Kind = monitor.ProblemAssignmentRefused
+			p.Where = monitor.Where{Topology: f.Topology, Name: f.Name}
 			p.Advice = "correct the scheduler; the topology keeps its last assignment until then"
 		}
 		if f.Critical {

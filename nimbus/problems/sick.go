@@ -96,7 +96,7 @@ func (s *Sick) describe() (what, why, remedy string) {
 // problem returns the problem of a supervisor that holds up no topology.
 func (s *Sick) problem() monitor.Problem {
 	p := monitor.Problem{
-		Kind: "host-sick", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host}, Since: s.Since.UnixMilli(),
+		Kind: monitor.ProblemHostSick, Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host}, Since: s.Since.UnixMilli(),
 	}
 	p.What, p.Why, p.Advice = s.describe()
 	if s.Aside {
@@ -108,7 +108,7 @@ func (s *Sick) problem() monitor.Problem {
 // waitProblem returns the problem of a topology that the supervisor holds up.
 func (s *Sick) waitProblem() monitor.Problem {
 	p := s.problem()
-	p.Kind = "commits-waiting"
+	p.Kind = monitor.ProblemCommitsWaiting
 	p.What, p.Why, p.Advice = s.describe()
 	p.What = "commits wait because " + p.What
 	if s.Aside {
@@ -185,7 +185,7 @@ func (l check) sickHost(s *Sick) {
 
 func (l check) siteWait(t *Topology, w SiteWait) {
 	l.add(t, monitor.Problem{
-		Kind: "commits-waiting", Severity: monitor.Critical, Where: monitor.Where{Site: w.Site}, Since: l.Now.Add(-w.Wait).UnixMilli(),
+		Kind: monitor.ProblemCommitsWaiting, Severity: monitor.Critical, Where: monitor.Where{Site: w.Site}, Since: l.Now.Add(-w.Wait).UnixMilli(),
 		What: "commits wait for site " + w.Site,
 		Why:  fmt.Sprintf("the replica of its keyed state there has not confirmed a change for %v", w.Wait.Round(time.Second)),
 		Advice: "check the gateways of both sites and the network between them (gust site ls); if site " + w.Site +
@@ -204,10 +204,10 @@ func (l check) dropSymptoms(waited map[string]time.Time) {
 	}
 	maps.DeleteFunc(l.found, func(_ string, f finding) bool {
 		switch f.Kind {
-		case "stalled", "overloaded", "failing", "straggler", "checkpoints-stalled":
+		case monitor.ProblemStalled, monitor.ProblemOverloaded, monitor.ProblemFailing, monitor.ProblemStraggler, monitor.ProblemCheckpointsStalled:
 			_, follows := waited[f.Topology]
 			return follows
-		case "worker-dead", "supervisor-down", "supervisor-lost":
+		case monitor.ProblemWorkerDead, monitor.ProblemSupervisorDown, monitor.ProblemSupervisorLost:
 			return stalledDisks[f.Supervisor]
 		default:
 			return false

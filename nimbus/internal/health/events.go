@@ -21,17 +21,17 @@ const recordedTTL = 5 * time.Minute
 // eventOf returns the kind of event to record for a critical problem of this kind, or "".
 func eventOf(kind string) cluster.EventKind {
 	switch kind {
-	case "cannot-start":
+	case monitor.ProblemCannotStart:
 		return cluster.CannotStart
-	case "worker-restarting", "child-restarting":
+	case monitor.ProblemWorkerRestarting, monitor.ProblemChildRestarting:
 		return cluster.CrashLoop
-	case "limits-unenforced":
+	case monitor.ProblemLimitsUnenforced:
 		return cluster.LimitsUnenforced
-	case "state-full":
+	case monitor.ProblemStateFull:
 		return cluster.StateFull
-	case "commits-waiting":
+	case monitor.ProblemCommitsWaiting:
 		return cluster.CommitsWaiting
-	case "state-recovering":
+	case monitor.ProblemStateRecovering:
 		return cluster.StateUnreachable
 	}
 	return ""

@@ -57,7 +57,7 @@ func sameFault(a, b multisite.Fault) bool {
 
 // faultsOf returns the problems that keep a topology's workers from running.
 func faultsOf(id string, all []monitor.Problem) (faults []multisite.Fault) {
-	kinds := []string{"worker-restarting", "worker-dead", "cannot-start", "no-slots", "broken"}
+	kinds := []string{monitor.ProblemWorkerRestarting, monitor.ProblemWorkerDead, monitor.ProblemCannotStart, monitor.ProblemNoSlots, monitor.ProblemBroken}
 	for i := range all {
 		if p := &all[i]; p.Topology == id && p.Severity == monitor.Critical && slices.Contains(kinds, p.Kind) {
 			faults = append(faults, multisite.Fault{Kind: p.Kind, Host: p.Host, Port: p.Port, What: p.What, Why: p.Why, Advice: p.Advice})

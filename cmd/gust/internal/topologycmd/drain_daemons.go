@@ -66,11 +66,11 @@ func (d daemonHosts) dataOn(here func(host string) bool, problems []monitor.Prob
 	for _, p := range problems {
 		var holders []string
 		switch p.Kind {
-		case "gateway-data":
+		case monitor.ProblemGatewayData:
 			holders = []string{p.Host}
-		case "standby-behind":
+		case monitor.ProblemStandbyBehind:
 			holders = d.gateway
-		case "blobs-under-replicated":
+		case monitor.ProblemBlobsUnderReplicated:
 			holders = d.nimbus
 		}
 		if slices.ContainsFunc(holders, here) {
