@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/dataflowtest"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestAsyncCallsOverlapAcrossWindows(t *testing.T) {
@@ -42,7 +43,7 @@ func TestAsyncCallsOverlapAcrossWindows(t *testing.T) {
 			return v, nil
 		})
 		out := jobtest.Collect(dataflow.Aggregate(dataflow.KeyBy(again, userOf), "count", dataflow.Tumbling(time.Second), dataflow.Count[visit]()), "out")
-		jobtest.Must(t, jobtest.Start(t, df, nil, false).Wait())
+		testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 		if peak.Load() == 0 || len(out.Values()) != count {
 			t.Errorf("%d calls began near the limit, and %d of %d windows have a result", peak.Load(), len(out.Values()), count)
 		}

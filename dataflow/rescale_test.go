@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
 	"github.com/gust-stream/gust/dataflow/internal/sealed"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -118,7 +119,7 @@ func TestSourcesAndSinksChangeTheirTasks(t *testing.T) {
 		if previous != nil {
 			var err error
 			state, err = rescaled(t, state, previous, g)
-			jobtest.Must(t, err)
+			testbed.Must(t, err)
 		}
 		if previous = g; tasks < 0 {
 			continue
@@ -169,7 +170,7 @@ func TestARescaleDoesNotUndoAMigration(t *testing.T) {
 	}
 	graphOf := func(df *dataflow.Dataflow) *graph.Graph {
 		plan, err := df.Build()
-		jobtest.Must(t, err)
+		testbed.Must(t, err)
 		return sealed.Graph(plan).Open()
 	}
 	old.KeyGroups++

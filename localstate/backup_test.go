@@ -20,8 +20,8 @@ import (
 func backedUp(t *testing.T) *localstate.Store {
 	t.Helper()
 	s := localstate.NewWithBackup(filepath.Join(t.TempDir(), "state"), at(1000).Now, zap.NewNop())
-	must(t, s.SetSupervisorID("old"))
-	must(t, s.SetSupervisorID("new"))
+	testbed.Must(t, s.SetSupervisorID("old"))
+	testbed.Must(t, s.SetSupervisorID("new"))
 	return s
 }
 
@@ -38,7 +38,7 @@ func TestDamageAtEveryByteIsRepaired(t *testing.T) {
 	s := backedUp(t)
 	for _, path := range []string{filepath.Join(s.Dir(), "1001"), s.Dir() + localstate.BackupSuffix} {
 		whole, err := os.ReadFile(path)
-		must(t, err)
+		testbed.Must(t, err)
 		for i := range whole {
 			flipped := bytes.Clone(whole)
 			flipped[i] ^= 2 // which also makes a backup copy of a newer format
@@ -57,14 +57,14 @@ func TestSpareUndoesNothing(t *testing.T) {
 	t.Parallel()
 	s := backedUp(t)
 	other, _ := newStore(s.Dir(), at(2000)) // like Storm, it keeps no backup copy
-	must(t, other.SetSupervisorID("Storm's"))
+	testbed.Must(t, other.SetSupervisorID("Storm's"))
 	hasID(t, s, "Storm's")
 	write(t, filepath.Join(s.Dir(), "2000"), "") // it has a backup copy since it was read
 	hasID(t, s, "Storm's")
 
-	must(t, os.RemoveAll(s.Dir()))
+	testbed.Must(t, os.RemoveAll(s.Dir()))
 	hasID(t, s, "")
 	other, _ = newStore(s.Dir(), at(500))
-	must(t, other.SetSupervisorID("by a clock set back"))
+	testbed.Must(t, other.SetSupervisorID("by a clock set back"))
 	hasID(t, s, "by a clock set back")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -36,9 +37,9 @@ func TestWriteFile(t *testing.T) {
 	path := filepath.Join(dir, "f")
 	for i, mode := range []os.FileMode{0o644, 0o600, 0o666} {
 		content := strings.Repeat("x", i)
-		must(t, localstate.WriteFile(path, []byte(content), mode))
+		testbed.Must(t, localstate.WriteFile(path, []byte(content), mode))
 		info, err := os.Stat(path)
-		must(t, err)
+		testbed.Must(t, err)
 		got, err := os.ReadFile(path)
 		if err != nil || string(got) != content || info.Mode().Perm() != mode {
 			t.Errorf("file is %q with mode %v, %v", got, info.Mode(), err)
@@ -48,7 +49,7 @@ func TestWriteFile(t *testing.T) {
 		t.Errorf("files: %s", diff)
 	}
 	// Where a directory stands in the way the write fails and leaves nothing.
-	must(t, os.Mkdir(filepath.Join(dir, "d"), 0o755))
+	testbed.Must(t, os.Mkdir(filepath.Join(dir, "d"), 0o755))
 	if err := localstate.WriteFile(filepath.Join(dir, "d"), nil, 0o600); err == nil {
 		t.Error("a folder was replaced by a file")
 	}

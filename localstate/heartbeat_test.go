@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -26,14 +27,14 @@ func beat(secs int32) *storm.LSWorkerHeartbeat {
 func writeBeat(t *testing.T, dir string, version int64, touched time.Time) {
 	t.Helper()
 	s, _ := newStore(t.TempDir(), at(version))
-	must(t, s.Update(func(r *localstate.Records) error {
+	testbed.Must(t, s.Update(func(r *localstate.Records) error {
 		return r.Put(localstate.KeyWorkerHeartbeat, beat(int32(version/1000)))
 	}))
-	must(t, os.MkdirAll(dir, 0o755))
+	testbed.Must(t, os.MkdirAll(dir, 0o755))
 	for _, name := range names(t, s.Dir()) {
-		must(t, os.Rename(filepath.Join(s.Dir(), name), filepath.Join(dir, name)))
+		testbed.Must(t, os.Rename(filepath.Join(s.Dir(), name), filepath.Join(dir, name)))
 	}
-	must(t, os.Chtimes(dir, touched, touched))
+	testbed.Must(t, os.Chtimes(dir, touched, touched))
 }
 
 func read(t *testing.T, r *localstate.HeartbeatReader) *localstate.Heartbeat {
@@ -65,7 +66,7 @@ func TestHeartbeatFollows(t *testing.T) {
 	if b := read(t, r); b != nil {
 		t.Fatalf("Read() of nothing = %+v", b)
 	}
-	must(t, os.Mkdir(dir, 0o755))
+	testbed.Must(t, os.Mkdir(dir, 0o755))
 	if b := read(t, r); b != nil {
 		t.Fatalf("Read() of an empty folder = %+v", b)
 	}
@@ -122,7 +123,7 @@ func TestHeartbeatDamage(t *testing.T) {
 		t.Errorf("Read() = %+v", b)
 	}
 	only := filepath.Join(t.TempDir(), "heartbeats")
-	must(t, os.Mkdir(only, 0o755))
+	testbed.Must(t, os.Mkdir(only, 0o755))
 	write(t, filepath.Join(only, "5"), "torn")
 	write(t, filepath.Join(only, "5.version"), "")
 	r = localstate.NewHeartbeatReader(only, c.Now)

@@ -58,17 +58,17 @@ func TestStoreRoundTrip(t *testing.T) {
 	if id, err := s.SupervisorID(); id != "" || err != nil {
 		t.Fatalf("SupervisorID() of nothing = %q, %v", id, err)
 	}
-	must(t, s.SetSupervisorID("sup"))
-	must(t, s.ApproveWorker("w1", 6700))
-	must(t, s.ApproveWorker("w2", 6701))
-	must(t, s.ApproveWorker("w3", 6700))
-	must(t, s.ForgetWorker("w2"))
-	must(t, s.ForgetWorker("never seen"))
+	testbed.Must(t, s.SetSupervisorID("sup"))
+	testbed.Must(t, s.ApproveWorker("w1", 6700))
+	testbed.Must(t, s.ApproveWorker("w2", 6701))
+	testbed.Must(t, s.ApproveWorker("w3", 6700))
+	testbed.Must(t, s.ForgetWorker("w2"))
+	testbed.Must(t, s.ForgetWorker("never seen"))
 	owner := "o"
 	want := &storm.LocalAssignment{TopologyID: "t-1-2", Executors: []*storm.ExecutorInfo{{TaskStart: 1, TaskEnd: 3}}, Owner: &owner}
-	must(t, s.SetLocalAssignment(6700, want))
-	must(t, s.SetLocalAssignment(6701, want))
-	must(t, s.SetLocalAssignment(6701, nil))
+	testbed.Must(t, s.SetLocalAssignment(6700, want))
+	testbed.Must(t, s.SetLocalAssignment(6701, want))
+	testbed.Must(t, s.SetLocalAssignment(6701, nil))
 	again, logs := newStore(s.Dir(), c)
 	id, err := again.SupervisorID()
 	if id != "sup" || err != nil {
@@ -92,7 +92,7 @@ func TestStoreKeepsFourVersionsWithGrowingNumbers(t *testing.T) {
 	c := at(5000)
 	s, _ := newStore(filepath.Join(t.TempDir(), "state"), c)
 	for i := range 7 {
-		must(t, s.SetSupervisorID(strconv.Itoa(i)))
+		testbed.Must(t, s.SetSupervisorID(strconv.Itoa(i)))
 		if i == 3 {
 			c.move(-4 * time.Second) // a clock set back must not hide what is written next
 		}
@@ -110,7 +110,7 @@ func TestStoreKeepsFourVersionsWithGrowingNumbers(t *testing.T) {
 func TestStoreDamagedNewest(t *testing.T) {
 	t.Parallel()
 	good, err := os.ReadFile(filepath.Join("testdata", "stock-2.8.3", "localstate", "1796054958211"))
-	must(t, err)
+	testbed.Must(t, err)
 	damage := map[string]string{"Empty": "", "Text": "hello, this is not thrift", "Trailing": string(good) + "x"}
 	for i := 1; i < len(good); i++ {
 		damage[fmt.Sprintf("TornAt%d", i)] = string(good[:i])
@@ -132,7 +132,7 @@ func TestStoreDamagedNewest(t *testing.T) {
 			if logs.FilterMessage("skipping an unreadable version of the local state").Len() != 1 {
 				t.Errorf("logs: %v", logs.All())
 			}
-			must(t, s.ForgetWorker(stockWorker))
+			testbed.Must(t, s.ForgetWorker(stockWorker))
 			assignments, err := s.LocalAssignments()
 			if err != nil || len(assignments) != 1 {
 				t.Errorf("after a write: LocalAssignments() = %v, %v", assignments, err)
@@ -148,13 +148,13 @@ func TestStoreIncompleteAndForeignFiles(t *testing.T) {
 	write(t, filepath.Join(dir, "1796054970000.version"), "")
 	write(t, filepath.Join(dir, "README"), "someone's note")
 	write(t, filepath.Join(dir, "_tmp_1796054960001.x"), "left by a crash")
-	must(t, os.Mkdir(filepath.Join(dir, "1796054980000"), 0o755))
+	testbed.Must(t, os.Mkdir(filepath.Join(dir, "1796054980000"), 0o755))
 	write(t, filepath.Join(dir, "1796054980000.version"), "")
 	s, _ := newStore(dir, at(1796054990000))
 	if workers, err := s.ApprovedWorkers(); err != nil || len(workers) != 1 {
 		t.Errorf("ApprovedWorkers() = %v, %v", workers, err)
 	}
-	must(t, s.ApproveWorker("new", 26701))
+	testbed.Must(t, s.ApproveWorker("new", 26701))
 	want := []string{
 		"1796054958138", "1796054958138.version", "1796054958211", "1796054958211.version",
 		"1796054980000", "1796054980000.version", "1796054990000", "1796054990000.version", "README",
@@ -167,7 +167,7 @@ func TestStoreIncompleteAndForeignFiles(t *testing.T) {
 func TestStoreNothingReadable(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "state")
-	must(t, os.Mkdir(dir, 0o755))
+	testbed.Must(t, os.Mkdir(dir, 0o755))
 	for _, v := range []string{"10", "20"} {
 		write(t, filepath.Join(dir, v), "garbage")
 		write(t, filepath.Join(dir, v+".version"), "")
@@ -190,7 +190,7 @@ func TestStoreNothingReadable(t *testing.T) {
 	if err != nil || len(names(t, aside)) != 4 {
 		t.Fatalf("SetAside() = %q, %v", aside, err)
 	}
-	must(t, s.SetSupervisorID("x"))
+	testbed.Must(t, s.SetSupervisorID("x"))
 	if again, err := s.SetAside(); err != nil || again == aside {
 		t.Errorf("second SetAside() = %q, %v", again, err)
 	}
@@ -213,7 +213,7 @@ func TestStoreOnlyEmptyFilesIsNoRecords(t *testing.T) {
 func TestStoreWrongClass(t *testing.T) {
 	t.Parallel()
 	s, _ := newStore(t.TempDir(), at(0))
-	must(t, s.Update(func(r *localstate.Records) error {
+	testbed.Must(t, s.Update(func(r *localstate.Records) error {
 		return r.Put(localstate.KeySupervisorID, &storm.LSApprovedWorkers{ApprovedWorkers: map[string]int32{}})
 	}))
 	if _, err := s.SupervisorID(); err == nil || !strings.Contains(err.Error(), "LSApprovedWorkers") {
@@ -225,8 +225,8 @@ func TestStoreGreatestNumber(t *testing.T) {
 	t.Parallel()
 	dir := stock(t, "isupervisor")
 	last := strconv.FormatInt(math.MaxInt64, 10)
-	must(t, os.Rename(filepath.Join(dir, "1796054943964"), filepath.Join(dir, last)))
-	must(t, os.Rename(filepath.Join(dir, "1796054943964.version"), filepath.Join(dir, last+".version")))
+	testbed.Must(t, os.Rename(filepath.Join(dir, "1796054943964"), filepath.Join(dir, last)))
+	testbed.Must(t, os.Rename(filepath.Join(dir, "1796054943964.version"), filepath.Join(dir, last+".version")))
 	s, _ := newStore(dir, at(0))
 	if err := s.SetSupervisorID("x"); err == nil || !strings.Contains(err.Error(), last) {
 		t.Errorf("SetSupervisorID() = %v", err)
@@ -236,7 +236,7 @@ func TestStoreGreatestNumber(t *testing.T) {
 func TestStoreKeepsForeignRecords(t *testing.T) {
 	t.Parallel()
 	s, _ := newStore(stock(t, "localstate"), at(0))
-	must(t, s.Update(func(r *localstate.Records) error {
+	testbed.Must(t, s.Update(func(r *localstate.Records) error {
 		r.Remove(localstate.KeyApprovedWorkers)
 		r.Remove("no such key")
 		return r.Put(localstate.KeySupervisorID, &storm.LSSupervisorId{SupervisorID: "id"})
@@ -255,7 +255,7 @@ func TestStoreConcurrentReaders(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
 	writer, _ := newStore(filepath.Join(t.TempDir(), "state"), at(1))
-	must(t, writer.SetSupervisorID("0"))
+	testbed.Must(t, writer.SetSupervisorID("0"))
 	stop := make(chan struct{})
 	var group sync.WaitGroup
 	for range 3 {
@@ -279,25 +279,18 @@ func TestStoreConcurrentReaders(t *testing.T) {
 		})
 	}
 	for i := range 200 {
-		must(t, writer.SetSupervisorID(strconv.Itoa(i)))
+		testbed.Must(t, writer.SetSupervisorID(strconv.Itoa(i)))
 	}
 	close(stop)
 	group.Wait()
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestStorePipesInPlaceOfFiles(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "state")
 	s, logs := newStore(dir, at(10))
-	must(t, s.SetSupervisorID("x"))
-	must(t, syscall.Mkfifo(filepath.Join(dir, "20"), 0o600))
+	testbed.Must(t, s.SetSupervisorID("x"))
+	testbed.Must(t, syscall.Mkfifo(filepath.Join(dir, "20"), 0o600))
 	write(t, filepath.Join(dir, "20.version"), "")
 	if id, err := s.SupervisorID(); err != nil || id != "x" {
 		t.Errorf("with a pipe as newest version: %q, %v", id, err)
@@ -306,8 +299,8 @@ func TestStorePipesInPlaceOfFiles(t *testing.T) {
 	if len(passed) == 0 || !strings.Contains(fmt.Sprint(passed[0].ContextMap()), filepath.Join(dir, "20")+" is a named pipe") {
 		t.Errorf("logged: %v", passed)
 	}
-	must(t, os.RemoveAll(filepath.Join(dir, "10")))
-	must(t, syscall.Mkfifo(filepath.Join(dir, "10"), 0o600))
+	testbed.Must(t, os.RemoveAll(filepath.Join(dir, "10")))
+	testbed.Must(t, syscall.Mkfifo(filepath.Join(dir, "10"), 0o600))
 	if _, err := s.SupervisorID(); !errors.Is(err, regularfile.ErrNot) {
 		t.Errorf("with nothing but pipes: %v", err)
 	}

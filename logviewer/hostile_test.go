@@ -124,7 +124,7 @@ func TestVouchers(t *testing.T) {
 func (b *bed) traps() []string {
 	b.tb.Helper()
 	b.write("../../outside.log", "hidden", "ann/3/worker.log", "hidden", "ann/4/worker.log", "hidden", "ann/5/worker.log", "hidden")
-	must(b.tb, os.Symlink(b.path("../../outside.log"), b.path("ann/1/worker.log.1")), os.Symlink("../../bob/2/worker.log", b.path("ann/1/worker.log.2")),
+	testbed.Must(b.tb, os.Symlink(b.path("../../outside.log"), b.path("ann/1/worker.log.1")), os.Symlink("../../bob/2/worker.log", b.path("ann/1/worker.log.2")),
 		os.Symlink("../../bob/2", b.path("ann/1/dir")), os.Symlink("../bob/2", b.path("ann/2")), os.Symlink("bob", b.path("link")),
 		os.Symlink("/dev/zero", b.path("ann/1/worker.log.3")), syscall.Mkfifo(b.path("ann/1/worker.log.4"), 0o600), os.Mkdir(b.path("ann/1/worker.log.5"), 0o700),
 		syscall.Mkfifo(b.path("ann/3/worker.yaml"), 0o600), os.Symlink("../1/worker.yaml", b.path("ann/4/worker.yaml")))
@@ -141,7 +141,7 @@ func TestNothingLeadsOutOfASlot(t *testing.T) {
 	b := guarded(t)
 	files := b.traps()
 	// This is a hard link to another user's file.
-	must(t, os.Link(b.path("bob/2/worker.log"), b.path("ann/1/worker.log.6")), os.Chown(b.path("bob/2/worker.log"), 4711, 4711))
+	testbed.Must(t, os.Link(b.path("bob/2/worker.log"), b.path("ann/1/worker.log.6")), os.Chown(b.path("bob/2/worker.log"), 4711, 4711))
 	for _, file := range append(files, "ann/1/worker.log.6") {
 		for _, route := range []string{"log?", "page?", "download?", "search?search-string=h&"} {
 			if got := b.get("/api/v1/"+route+"file="+url.QueryEscape(file), user, "ann"); !strings.HasPrefix(got, "404") {
@@ -189,14 +189,14 @@ func TestFileThatTurnsIntoALink(t *testing.T) {
 		}
 	})
 	dir, err := openDirectory(b.cfg.layout.Artifacts, "ann", "1")
-	must(t, err)
+	testbed.Must(t, err)
 	defer dir.close()
 	for opened := 0; opened < 200 && !t.Failed(); {
 		if file, info, err := dir.open("x.log"); err == nil {
 			if opened++; info.Size() != int64(len("mine")) {
 				t.Errorf("opened %+v", info)
 			}
-			must(t, file.Close())
+			testbed.Must(t, file.Close())
 		}
 	}
 }

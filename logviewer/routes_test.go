@@ -24,16 +24,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(tb testing.TB, errs ...error) {
-	tb.Helper()
-	if err := errors.Join(errs...); err != nil {
-		tb.Fatal(err)
-	}
-}
 
 type bed struct {
 	*Server
@@ -45,12 +39,12 @@ type bed struct {
 func start(tb testing.TB, own config.Conf, tune func(*Config)) *bed {
 	tb.Helper()
 	cfg, err := ConfigFrom(config.Merge(config.Conf{config.StormLocalHostname: "node7"}, own), tb.TempDir())
-	must(tb, err)
+	testbed.Must(tb, err)
 	if tune != nil {
 		tune(&cfg)
 	}
 	listeners, err := cfg.HTTP.Listen(tb.Context(), "127.0.0.1")
-	must(tb, err)
+	testbed.Must(tb, err)
 	s, ended := New(cfg, Deps{Listeners: listeners, Log: zap.NewNop()}), make(chan error)
 	go func(ctx context.Context) { ended <- s.Run(ctx) }(tb.Context())
 	tb.Cleanup(func() {
@@ -65,7 +59,7 @@ func start(tb testing.TB, own config.Conf, tune func(*Config)) *bed {
 func (b *bed) path(file string) string {
 	b.tb.Helper()
 	path := filepath.Join(b.cfg.layout.Artifacts, file)
-	must(b.tb, os.MkdirAll(filepath.Dir(path), 0o750))
+	testbed.Must(b.tb, os.MkdirAll(filepath.Dir(path), 0o750))
 	return path
 }
 
@@ -82,14 +76,14 @@ func (b *bed) write(pairs ...string) {
 	b.tb.Helper()
 	for i := 0; i < len(pairs); i += 2 {
 		b.changed = b.changed.Add(time.Second)
-		must(b.tb, os.WriteFile(b.path(pairs[i]), []byte(pairs[i+1]), 0o600), os.Chtimes(b.path(pairs[i]), b.changed, b.changed))
+		testbed.Must(b.tb, os.WriteFile(b.path(pairs[i]), []byte(pairs[i+1]), 0o600), os.Chtimes(b.path(pairs[i]), b.changed, b.changed))
 	}
 }
 
 func (b *bed) request(ctx context.Context, path string, headers ...string) *http.Request {
 	b.tb.Helper()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, b.deps.Listeners.URL()+path, http.NoBody)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	r.Close = true
 	r.Header.Set("Origin", "http://other.example")
 	for i := 0; i < len(headers); i += 2 {
@@ -102,9 +96,9 @@ func (b *bed) request(ctx context.Context, path string, headers ...string) *http
 func (b *bed) do(r *http.Request) string {
 	b.tb.Helper()
 	answer, err := (&http.Client{Timeout: 5 * time.Minute}).Do(r)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	body, err := io.ReadAll(answer.Body)
-	must(b.tb, err, answer.Body.Close())
+	testbed.Must(b.tb, err, answer.Body.Close())
 	if answer.Header.Get("Access-Control-Allow-Origin") != "" {
 		b.tb.Errorf("%s has the headers %v", r.URL, answer.Header)
 	}

@@ -50,17 +50,17 @@ func TestScanFindsWhatAPlainSearchFinds(t *testing.T) {
 func (b *bed) sparse(file string, offset int64, text string) {
 	b.tb.Helper()
 	f, err := os.Create(b.path(file))
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	_, err = f.WriteAt([]byte(text), offset)
-	must(b.tb, err, f.Close())
+	testbed.Must(b.tb, err, f.Close())
 }
 
 // inMemory puts the logs on a tmpfs. Holes that are read from a disk fill the page cache.
 func inMemory(tb testing.TB) func(*Config) {
 	tb.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "gust-logs") //nolint:usetesting // TempDir is on the disk
-	must(tb, err)
-	tb.Cleanup(func() { must(tb, os.RemoveAll(dir)) })
+	testbed.Must(tb, err)
+	tb.Cleanup(func() { testbed.Must(tb, os.RemoveAll(dir)) })
 	return func(cfg *Config) { cfg.layout.Artifacts = dir }
 }
 
@@ -120,7 +120,7 @@ func TestASearchMayOutlastTheTimeOfAnAnswer(t *testing.T) {
 	const timeout = time.Second
 	b := start(t, nil, func(cfg *Config) { cfg.HTTP.Timeout = timeout })
 	b.write("a/1/worker.log", "last")
-	must(t, b.reading.take(t.Context()), b.reading.take(t.Context()))
+	testbed.Must(t, b.reading.take(t.Context()), b.reading.take(t.Context()))
 	time.AfterFunc(3*timeout, b.reading.give)
 	if got := b.get("/api/v1/search?file=a/1/worker.log&search-string=last"); !strings.Contains(got, `"byteOffset":0`) {
 		t.Error(got)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/stats"
 	values "github.com/gust-stream/gust/thrift/monitor"
@@ -71,9 +72,10 @@ func TestASiteCanServeEveryMetric(t *testing.T) {
 	for _, f := range families() {
 		out.add(f.name, 1, strings.Fields(f.labels)...)
 	}
-	must(t, registry.Register(out))
+	testbed.Must(t, registry.Register(out))
 	served, err := registry.Gather()
-	if must(t, err); len(served) != len(families()) {
+	testbed.Must(t, err)
+	if len(served) != len(families()) {
 		t.Errorf("%d of %d metrics are served", len(served), len(families()))
 	}
 }

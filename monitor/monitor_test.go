@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
@@ -28,15 +29,6 @@ import (
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	for _, err := range errs {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
 
 // ask gives the answer of a started server whose one daemon collects so.
 func ask(t *testing.T, conf config.Conf, path, authorization string, collect func(context.Context, *scrape)) (int, string) {
@@ -56,9 +48,9 @@ func counts(t *testing.T, n int64, millis float64) *stats.Counts {
 	data, err := rpc.Encode(t.Context(), &storm.ClusterWorkerHeartbeat{
 		ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{{TaskStart: 1, TaskEnd: 1}: statstest.Steady(false, n, millis)},
 	})
-	must(t, err)
+	testbed.Must(t, err)
 	beat, err := stats.Decode(data, 1<<20)
-	must(t, err)
+	testbed.Must(t, err)
 	return beat.Executors[storm.ExecutorID{1, 1}]
 }
 
@@ -81,7 +73,7 @@ func numbered(n int) (names []string) {
 func TestPageListsEveryMetric(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("..", "docs", "reference", "metrics.md"))
-	must(t, err)
+	testbed.Must(t, err)
 	for _, f := range families() {
 		if row := fmt.Sprintf("| `%s` | %s | %s |\n", f.name, strings.ReplaceAll(f.labels, " ", ", "), f.help); !strings.Contains(string(page), row) {
 			t.Errorf("docs/reference/metrics.md lacks the row\n%s", row)
@@ -199,7 +191,7 @@ func TestUnreadStatisticsAreSaidAndNotForgotten(t *testing.T) {
 func TestWhoMayRead(t *testing.T) {
 	t.Parallel()
 	token, empty := filepath.Join(t.TempDir(), "token"), filepath.Join(t.TempDir(), "empty")
-	must(t, os.WriteFile(token, []byte("right\n"), 0o600), os.WriteFile(empty, []byte("\n"), 0o600))
+	testbed.Must(t, os.WriteFile(token, []byte("right\n"), 0o600), os.WriteFile(empty, []byte("\n"), 0o600))
 	for _, c := range []struct {
 		conf          config.Conf
 		authorization string
@@ -237,7 +229,7 @@ func TestHostilePeersKeepNoScrapeOut(t *testing.T) {
 	t.Parallel()
 	cfg := ConfigFrom(config.Conf{config.GustMetricsDevPort: int64(0)}, config.GustMetricsDevPort)
 	l, err := cfg.HTTP.Listen(t.Context(), "127.0.0.1")
-	must(t, err)
+	testbed.Must(t, err)
 	ended := make(chan error)
 	go func() { ended <- New(cfg, zap.NewNop()).Run(t.Context(), l, nil) }()
 	t.Cleanup(func() {
@@ -247,7 +239,7 @@ func TestHostilePeersKeepNoScrapeOut(t *testing.T) {
 	})
 	send := func(text string) net.Conn {
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", l.Plain.Addr().String())
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		_, _ = io.WriteString(conn, text) // the server may have hung up
 		return conn

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/telemetry/histogram"
 	"github.com/gust-stream/gust/internal/telemetry/reporters"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 )
@@ -76,7 +77,7 @@ func TestDaemonReporters(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
-		must(t, s.Reporters(conf, config.Sources{}, &out)(ctx))
+		testbed.Must(t, s.Reporters(conf, config.Sources{}, &out)(ctx))
 	})
 	if all := logs.All(); len(all) != 1 || !strings.Contains(fmt.Sprint(all[0].ContextMap()), "JmxPreparableReporter") {
 		t.Errorf("the warnings are %v", all)

@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/machines"
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -32,10 +32,10 @@ func TestADrainSumsTheMemoryOfItsStates(t *testing.T) {
 		inventory.Components = append(inventory.Components,
 			statestore.StateComponent{Topology: name, Component: "count", Tasks: 1, Here: []int32{0}, Bytes: 600 << 20})
 	}
-	parttest.Must(t, statestore.New(s.State).SetInventory(t.Context(), "a", inventory))
+	testbed.Must(t, statestore.New(s.State).SetInventory(t.Context(), "a", inventory))
 	withRoomForOne := func(id string) {
 		s.Supervisor(t, id, 1, 2)
-		parttest.Must(t, monitor.Room{Supervisor: id, StateFree: new(uint64(1000 << 20))}.Report(t.Context(), c))
+		testbed.Must(t, monitor.Room{Supervisor: id, StateFree: new(uint64(1000 << 20))}.Report(t.Context(), c))
 	}
 	withRoomForOne("b")
 	_, err := s.drain(machines.Request{Host: "a", DryRun: true})
@@ -44,7 +44,7 @@ func TestADrainSumsTheMemoryOfItsStates(t *testing.T) {
 		t.Errorf("one of the workers fits, but: %v", err)
 	}
 	withRoomForOne("c")
-	parttest.Must(t, errorOf(s.drain(machines.Request{Host: "a", DryRun: true})))
+	testbed.Must(t, errorOf(s.drain(machines.Request{Host: "a", DryRun: true})))
 }
 
 func TestADrainThatCannotGoOnIsAProblem(t *testing.T) {
@@ -56,11 +56,11 @@ func TestADrainThatCannotGoOnIsAProblem(t *testing.T) {
 			c := s.Client(t)
 			nimbustest.Submit(t, c, "filler", config.Conf{config.TopologyWorkers: int64(2)}, nimbustest.WordCount(1, 1, 1))
 			nimbustest.Until(t, "the free slots are taken", func() bool { return errorOf(s.drain(machines.Request{Host: "a", DryRun: true})) != nil })
-			parttest.Must(t, errorOf(s.drain(machines.Request{Host: "a", Force: true})))
+			testbed.Must(t, errorOf(s.drain(machines.Request{Host: "a", Force: true})))
 			var found monitor.Problem
 			stuck := func() bool {
 				overview, err := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{})
-				parttest.Must(t, err)
+				testbed.Must(t, err)
 				i := slices.IndexFunc(overview.Problems, func(p monitor.Problem) bool { return p.Kind == "drain-stuck" })
 				if i >= 0 {
 					found = overview.Problems[i]
@@ -75,7 +75,7 @@ func TestADrainThatCannotGoOnIsAProblem(t *testing.T) {
 				s.Supervisor(t, "c", 1, 2)
 				s.awaitDrain("the machine is empty", func(d machines.Drain) bool { return d.Workers == 0 })
 			} else {
-				parttest.Must(t, errorOf(s.drain(machines.Request{Host: "a", Undo: true})))
+				testbed.Must(t, errorOf(s.drain(machines.Request{Host: "a", Undo: true})))
 			}
 			nimbustest.Until(t, "the problem ends", func() bool { return !stuck() })
 		})

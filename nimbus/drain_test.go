@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/machines"
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -115,7 +115,7 @@ func TestADrainCountsTheResourcesOfAllItsWorkers(t *testing.T) {
 	s := spread{Site: r.Site, t: t}
 	add := func(id string, cpu float64) {
 		info := &storm.SupervisorInfo{Hostname: id, Meta: []int64{1, 2}, ResourcesMap: map[string]float64{"memory.mb": 4000, "cpu.pcore.percent": cpu}}
-		parttest.Must(t, s.State.SetSupervisor(t.Context(), id, info))
+		testbed.Must(t, s.State.SetSupervisor(t.Context(), id, info))
 	}
 	add("a", 400)
 	for _, name := range []string{"one", "two"} { // Each requests 180 %.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -29,7 +29,7 @@ func TestKeyedStateAndStandbyJVMsCountAsMemory(t *testing.T) {
 			s := newResourceSite(t)
 			info := &storm.SupervisorInfo{Hostname: nimbustest.Host, Meta: []int64{6700}, ResourcesMap: map[string]float64{"memory.mb": 1000, "cpu.pcore.percent": 400}}
 			cluster.SetExtraMemory(info, c.stateMB, c.ofMachine)
-			parttest.Must(t, s.State.SetSupervisor(t.Context(), "one", info))
+			testbed.Must(t, s.State.SetSupervisor(t.Context(), "one", info))
 			nimbustest.Until(t, "Nimbus knows the supervisor", func() bool {
 				summary, err := s.c.GetClusterInfo(t.Context())
 				return err == nil && len(summary.Supervisors) == 1

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -46,5 +46,5 @@ func TestARebalanceThatDoesNotFitIsRefused(t *testing.T) {
 
 	// A topology that waits has nothing to lose, and may need several rebalances until it fits.
 	s.awaitStatus(nimbustest.Submit(t, s.c, "waiting", withCPU(400, 29), nimbustest.WordCount(1, 1, 1)), lacksResources)
-	parttest.Must(t, s.c.Rebalance(ctx, "waiting", moreCPU))
+	testbed.Must(t, s.c.Rebalance(ctx, "waiting", moreCPU))
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/move"
@@ -64,7 +64,7 @@ func (s *resourceSite) awaitEvent(kind cluster.EventKind, text string) {
 func (s *resourceSite) assignment(id string) *storm.Assignment {
 	s.t.Helper()
 	a, err := s.State.Assignment(s.t.Context(), id)
-	parttest.Must(s.t, err)
+	testbed.Must(s.t, err)
 	return a
 }
 
@@ -72,8 +72,8 @@ func (s *resourceSite) assignment(id string) *storm.Assignment {
 func (s *resourceSite) writePools(text string) {
 	s.t.Helper()
 	path := filepath.Join(s.confDir, "user-resource-pools.yaml")
-	parttest.Must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
-	parttest.Must(s.t, os.Rename(path+".new", path))
+	testbed.Must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
+	testbed.Must(s.t, os.Rename(path+".new", path))
 }
 
 const (
@@ -103,13 +103,13 @@ func TestResourceAwareAssignmentsAndFigures(t *testing.T) {
 	}
 	slices.Sort(figures)
 	page, err := s.c.GetTopologyPageInfo(ctx, id, ":all-time", false)
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	info, err := s.c.GetTopologyInfo(ctx, id)
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	machine, err := s.c.GetSupervisorPageInfo(ctx, "a", "", false)
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	all, err := s.c.GetClusterInfo(ctx)
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	figures = append(figures, s.assignment(id).TotalSharedOffHeap["a"], summary.GetAssignedMemoffheap(), info.GetAssignedCPU(),
 		page.GetRequestedSharedOnHeapMemory(), page.GetAssignedSharedOnHeapMemory(), page.GetAssignedRegularOnHeapMemory(),
 		machine.SupervisorSummaries[0].GetUsedMem(), all.Supervisors[0].GetUsedCPU())
@@ -123,7 +123,7 @@ func TestResourceAwareAssignmentsAndFigures(t *testing.T) {
 	}
 	bigger.TopologyResourcesOverrides["count"]["onheap.memory.mb"] = 1000
 	bigger.TopologyConfOverrides = new(`{"topology.worker.max.heap.size.mb": 3000}`)
-	parttest.Must(t, s.c.Rebalance(ctx, "wc", bigger))
+	testbed.Must(t, s.c.Rebalance(ctx, "wc", bigger))
 	nimbustest.Until(t, "one worker has all", func() bool {
 		now, err := s.c.GetTopologySummary(ctx, id)
 		return err == nil && now.NumWorkers == 1 && now.GetAssignedMemonheap() == 2818
@@ -162,7 +162,7 @@ func TestEvictionAndPools(t *testing.T) {
 	s.awaitEvent(cluster.TopologyEvicted, major)
 	nimbustest.Until(t, "the supervisor is told", func() bool { return sup.Executors(minor) == 0 && sup.Executors(major) == 3 })
 	owners, err := s.c.GetOwnerResourceSummaries(ctx, "")
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	remaining := map[string][2]float64{}
 	for _, o := range owners {
 		remaining[o.Owner] = [2]float64{o.GetCPUGuaranteeRemaining(), o.GetMemoryGuaranteeRemaining()}
@@ -171,7 +171,7 @@ func TestEvictionAndPools(t *testing.T) {
 		t.Error(diff)
 	}
 
-	parttest.Must(t, s.c.KillTopologyWithOpts(ctx, "major", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, s.c.KillTopologyWithOpts(ctx, "major", &storm.KillOptions{WaitSecs: new(int32)}))
 	s.awaitStatus(minor, placedByDefault)
 }
 
@@ -195,7 +195,7 @@ func TestMigrationsStayWithinResources(t *testing.T) {
 func TestResourceAwareSettingsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	defaults, _, err := config.Load(config.Options{})
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	conf := config.Merge(defaults, config.Conf{
 		config.StormScheduler: scheduler.ResourceAware.String(), config.ResourceAwareSchedulerUserPools: map[string]any{"ann": int64(5)},
 	})

@@ -13,7 +13,6 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/zookeeper/server"
@@ -102,11 +101,11 @@ func TestAFullDiskOfZooKeeperIsAProblem(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	testbed.SmallDisk(t, dir, "128m")
-	parttest.Must(t, os.Truncate(testbed.Fill(t, dir), 126<<20))
+	testbed.Must(t, os.Truncate(testbed.Fill(t, dir), 126<<20))
 	zk, err := server.New(server.Config{Addr: testbed.Addr(t), Dir: dir}, zap.NewNop())
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	addr, err := zk.Listen()
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Background(t, "ZooKeeper", zk.Run)
 	site := nimbustest.Start(t, nimbustest.Options{ZooKeeper: addr.String()})
 	awaitLowSpace(t, site, func() {}, "the file system of ZooKeeper's data on "+nimbustest.Host, "ZooKeeper cannot work")

@@ -19,9 +19,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/blobstore"
-	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -47,16 +47,16 @@ func TestARestoredDiskDoesNotUndoAnUpdate(t *testing.T) {
 	a, b := startWithWords(t)
 	a.StopNimbus()
 	backup, root := t.TempDir(), config.BlobRoot(a.Conf, "")
-	parttest.Must(t, os.CopyFS(backup, os.DirFS(root)))
+	testbed.Must(t, os.CopyFS(backup, os.DirFS(root)))
 	b.StopNimbus()
 	a.StartNimbus(t, patient)
 	b.RejoinNimbus(t, patient)
-	parttest.Must(t, updateWords(t, a.Client(t), "new"))
+	testbed.Must(t, updateWords(t, a.Client(t), "new"))
 	awaitWords(t, b, "new")
 	b.StopNimbus()
 	a.StopNimbus()
 	loseDisk(t, a)
-	parttest.Must(t, os.CopyFS(root, os.DirFS(backup)))
+	testbed.Must(t, os.CopyFS(root, os.DirFS(backup)))
 	a.StartNimbus(t, patient)
 	nimbustest.Until(t, "it has compared its blobs", func() bool { return a.BlobMetrics().Complete })
 	b.RejoinNimbus(t, patient)
@@ -69,11 +69,11 @@ func TestAStandbyWithAnOldDiskDoesNotUndoAnUpdateOfTheFirstRelease(t *testing.T)
 	a, ctx, image := nimbustest.Start(t, nimbustest.Options{}), t.Context(), t.TempDir()
 	putBlob(t, a.Client(t), "words", "old")
 	a.StopNimbus()
-	parttest.Must(t, os.CopyFS(image, os.DirFS(config.BlobRoot(a.Conf, ""))))
+	testbed.Must(t, os.CopyFS(image, os.DirFS(config.BlobRoot(a.Conf, ""))))
 	a.StartNimbus(t, nil)
-	parttest.Must(t, updateWords(t, a.Client(t), "new"))
+	testbed.Must(t, updateWords(t, a.Client(t), "new"))
 	// That release does not describe its blobs, and is no longer registered as their holder after a restart.
-	parttest.Must(t, errors.Join(a.State.RemoveBlob(ctx, "words"), a.State.AddBlob(ctx, "words", cluster.NimbusID{Host: "gone", Port: 1}, 2)))
+	testbed.Must(t, errors.Join(a.State.RemoveBlob(ctx, "words"), a.State.AddBlob(ctx, "words", cluster.NimbusID{Host: "gone", Port: 1}, 2)))
 	b := a.AddNimbus(t, nimbustest.Options{Conf: config.Conf{config.StormLocalDir: image}})
 	awaitWords(t, b, "new")
 	awaitWords(t, a, "new")
@@ -83,7 +83,7 @@ func TestReplicasThatAgreeCorrectARestoredClusterState(t *testing.T) {
 	t.Parallel()
 	a, b := startWithWords(t)
 	// This is what an older cluster state says: the present standby has accepted a version that no longer exists.
-	parttest.Must(t, a.State.PublishBlob(t.Context(), "words", cluster.NimbusID{Host: nimbustest.Host, Port: b.Port()}, &cluster.BlobContent{}))
+	testbed.Must(t, a.State.PublishBlob(t.Context(), "words", cluster.NimbusID{Host: nimbustest.Host, Port: b.Port()}, &cluster.BlobContent{}))
 	nimbustest.Until(t, "the cluster state describes the replicas", func() bool {
 		blob, err := a.State.Blob(t.Context(), "words")
 		return err == nil && blob.Content != nil && blob.Content.Size == int64(len("old"))
@@ -100,8 +100,8 @@ func TestALeaderDoesNotServeVersionsThatWereReplaced(t *testing.T) {
 	id := nimbustest.Submit(t, c, "counts", twoReplicas(-1), nimbustest.WordCount(1, 1, 1))
 	awaitScheduled(t, a, "counts")
 	stopStandby(t, a, b)
-	parttest.Must(t, updateWords(t, c, "new"))
-	parttest.Must(t, c.Rebalance(ctx, "counts", &storm.RebalanceOptions{WaitSecs: new(int32), TopologyConfOverrides: new(`{"colour": "green"}`)}))
+	testbed.Must(t, updateWords(t, c, "new"))
+	testbed.Must(t, c.Rebalance(ctx, "counts", &storm.RebalanceOptions{WaitSecs: new(int32), TopologyConfOverrides: new(`{"colour": "green"}`)}))
 	green := func(site *nimbustest.Site) bool {
 		if !site.Ready() {
 			return false
@@ -131,11 +131,11 @@ func TestAnUploadKeepsTheAccessListThatTheLeaderHadMissed(t *testing.T) {
 	a, b := startWithWords(t)
 	stopStandby(t, a, b)
 	ann := &storm.AccessControl{Type: storm.AccessControlType_USER, Name: new("ann"), Access: 1}
-	parttest.Must(t, a.Client(t).SetBlobMeta(t.Context(), "words", &storm.SettableBlobMeta{Acl: []*storm.AccessControl{ann}}))
+	testbed.Must(t, a.Client(t).SetBlobMeta(t.Context(), "words", &storm.SettableBlobMeta{Acl: []*storm.AccessControl{ann}}))
 	a.StopNimbus()
 	b.StartNimbus(t, patient)
 	c := b.Client(t)
-	parttest.Must(t, updateWords(t, c, "new"))
+	testbed.Must(t, updateWords(t, c, "new"))
 	meta, err := c.GetBlobMeta(t.Context(), "words")
 	if err != nil || !slices.ContainsFunc(meta.Settable.Acl, ann.Equals) || words(t, c) != "new" {
 		t.Errorf("the blob has %q, and the metadata %v, %v", words(t, c), meta, err)
@@ -146,10 +146,10 @@ func TestACopiedDiskDoesNotKeepADeletedBlob(t *testing.T) {
 	t.Parallel()
 	a, b := startWithWords(t)
 	stopStandby(t, a, b)
-	parttest.Must(t, a.Client(t).DeleteBlob(t.Context(), "words"))
+	testbed.Must(t, a.Client(t).DeleteBlob(t.Context(), "words"))
 	files, _ := filepath.Glob(filepath.Join(config.BlobRoot(b.Conf, ""), "blobs", "*", "data_words", "data"))
 	copied := time.Now().Add(time.Hour)
-	parttest.Must(t, os.Chtimes(files[0], copied, copied))
+	testbed.Must(t, os.Chtimes(files[0], copied, copied))
 	b.RejoinNimbus(t, patient)
 	nimbustest.Until(t, "the standby has deleted it", func() bool { return !onDisk(b, "words") })
 }
@@ -159,14 +159,14 @@ func TestAnUploadDoesNotWaitForAStandbyThatHasLeft(t *testing.T) {
 	a := nimbustest.Start(t, nimbustest.Options{Conf: twoReplicas(-1)})
 	b, c, ctx := addStandby(t, a), a.Client(t), t.Context()
 	blobs := filepath.Join(config.BlobRoot(b.Conf, ""), "blobs")
-	parttest.Must(t, errors.Join(os.RemoveAll(blobs), os.WriteFile(blobs, nil, 0o600))) // It can store nothing any more.
+	testbed.Must(t, errors.Join(os.RemoveAll(blobs), os.WriteFile(blobs, nil, 0o600))) // It can store nothing any more.
 	session, err := c.BeginCreateBlob(ctx, "words", &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}})
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	finished := make(chan error, 1)
 	go func() { finished <- c.FinishBlobUpload(ctx, session) }()
 	nimbustest.Until(t, "the standby misses the blob", func() bool { return b.BlobMetrics().Lacking == 1 })
 	b.StopNimbus()
-	parttest.Must(t, <-finished)
+	testbed.Must(t, <-finished)
 }
 
 // Each write would otherwise wait for a replica on it until its session expires.
@@ -185,12 +185,12 @@ func TestANimbusThatMissedManyDeletionsBringsNoBlobBack(t *testing.T) {
 	a, b := startWithWords(t)
 	stopStandby(t, a, b)
 	ctx := t.Context()
-	parttest.Must(t, a.Client(t).DeleteBlob(ctx, "words"))
+	testbed.Must(t, a.Client(t).DeleteBlob(ctx, "words"))
 	deletions, err := a.State.BlobDeletions(ctx)
 	for i := range 999 {
 		deletions = append(deletions, cluster.BlobDeletion{Key: strconv.Itoa(i)})
 	}
-	parttest.Must(t, errors.Join(err, znode.SetJSON(ctx, a.State.Nodes(), "/gust-blob-deletions", deletions),
+	testbed.Must(t, errors.Join(err, znode.SetJSON(ctx, a.State.Nodes(), "/gust-blob-deletions", deletions),
 		a.State.AddBlobDeletion(ctx, cluster.BlobDeletion{Key: "one too many"})))
 	a.StopNimbus()
 	if b.StartNimbus(t, patient); onDisk(b, "words") {
@@ -205,10 +205,11 @@ func TestAReplicaThatMayBeNewerIsKeptAndReported(t *testing.T) {
 			t.Parallel()
 			a, b := startWithWords(t)
 			stopStandby(t, a, b)
-			parttest.Must(t, updateWords(t, a.Client(t), "new"))
+			testbed.Must(t, updateWords(t, a.Client(t), "new"))
 			a.StopNimbus()
-			if parttest.Must(t, a.State.RemoveBlob(t.Context(), "words")); listed {
-				parttest.Must(t, a.State.AddBlob(t.Context(), "words", cluster.NimbusID{Host: "gone", Port: 1}, 2))
+			testbed.Must(t, a.State.RemoveBlob(t.Context(), "words"))
+			if listed {
+				testbed.Must(t, a.State.AddBlob(t.Context(), "words", cluster.NimbusID{Host: "gone", Port: 1}, 2))
 			}
 			b.StartNimbus(t, patient)
 			a.RejoinNimbus(t, patient)
@@ -218,7 +219,7 @@ func TestAReplicaThatMayBeNewerIsKeptAndReported(t *testing.T) {
 			if kept, err := os.ReadFile(files[0]); string(kept) != "new" {
 				t.Fatalf("it has kept %q: %v", kept, err)
 			}
-			parttest.Must(t, errors.Join(updateWords(t, b.Client(t), "new"), os.Remove(files[0])))
+			testbed.Must(t, errors.Join(updateWords(t, b.Client(t), "new"), os.Remove(files[0])))
 			awaitWords(t, a, "new")
 			awaitProblems(t, b, "blobs-conflict", false)
 		})
@@ -232,11 +233,11 @@ func TestARestoredClusterStateDiscardsNoUpdateOfABlob(t *testing.T) {
 	a.StopNimbus()
 	// The cluster state stays as it is, like one that is restored later. Only the disk of a gets the update.
 	blobs := blobstore.New(filepath.Join(config.BlobRoot(a.Conf, ""), "blobs"), zap.NewNop())
-	parttest.Must(t, blobs.Load())
+	testbed.Must(t, blobs.Load())
 	upload, err := blobs.Update("words")
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	_, err = upload.Write([]byte("new"))
-	parttest.Must(t, errors.Join(err, upload.Commit()))
+	testbed.Must(t, errors.Join(err, upload.Commit()))
 	b.StartNimbus(t, patient)
 	a.RejoinNimbus(t, patient)
 	awaitWords(t, a, "old")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -90,10 +91,10 @@ func TestProgramBehindALink(t *testing.T) {
 	t.Parallel()
 	topology := laidOut(t, map[string]any{"spout": onGo}, "sub/topology")
 	secret := filepath.Join(t.TempDir(), "secret")
-	check(t, os.WriteFile(secret, nil, 0o600))
+	testbed.Must(t, os.WriteFile(secret, nil, 0o600))
 	path := filepath.Join(topology.Dir, "resources", "sub", "topology")
-	check(t, os.Remove(path))
-	check(t, os.Symlink(secret, path))
+	testbed.Must(t, os.Remove(path))
+	testbed.Must(t, os.Symlink(secret, path))
 	a := &storm.LocalAssignment{TopologyID: topology.ID, Executors: []*storm.ExecutorInfo{{TaskStart: 3, TaskEnd: 3}}}
 	if got, err := (Config{}).program(topology, a); err == nil || !strings.Contains(err.Error(), "escapes") {
 		t.Errorf("%q, %v", got, err)
@@ -101,8 +102,8 @@ func TestProgramBehindALink(t *testing.T) {
 	if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info.Mode(), err)
 	}
-	check(t, os.Remove(path))
-	check(t, os.Mkdir(path, 0o700))
+	testbed.Must(t, os.Remove(path))
+	testbed.Must(t, os.Mkdir(path, 0o700))
 	if got, err := (Config{}).program(topology, a); err == nil {
 		t.Errorf("a folder is the program %q", got)
 	}
@@ -112,7 +113,7 @@ func TestProgramBehindALink(t *testing.T) {
 func laidOut(t *testing.T, engines map[string]any, binary string) *localizer.Topology {
 	t.Helper()
 	conf, err := config.Builtin()
-	check(t, err)
+	testbed.Must(t, err)
 	conf[config.TopologyWorkers], conf[config.TopologyAckerExecutors] = int64(1), nil
 	if engines != nil {
 		conf[config.GustTopologyEngines] = engines
@@ -131,19 +132,12 @@ func laidOut(t *testing.T, engines map[string]any, binary string) *localizer.Top
 		Bolts:  map[string]*storm.Bolt{"bolt": {BoltObject: shell, Common: common}}, StateSpouts: map[string]*storm.StateSpoutSpec{},
 	}
 	packed, err := cluster.Encode(t.Context(), code)
-	check(t, err)
+	testbed.Must(t, err)
 	dir := t.TempDir()
-	check(t, os.WriteFile(filepath.Join(dir, localstate.TopologyCode), packed, 0o600))
-	check(t, os.MkdirAll(filepath.Join(dir, "resources", "sub"), 0o755))
-	check(t, os.WriteFile(filepath.Join(dir, "resources", "sub", "topology"), []byte("x"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, localstate.TopologyCode), packed, 0o600))
+	testbed.Must(t, os.MkdirAll(filepath.Join(dir, "resources", "sub"), 0o755))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "resources", "sub", "topology"), []byte("x"), 0o600))
 	return &localizer.Topology{ID: "t-1-1", Conf: conf, Dir: dir}
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestAProgramForAnotherSystemIsNamed(t *testing.T) {

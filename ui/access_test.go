@@ -26,15 +26,15 @@ func (b *bed) do(request string, headers ...string) (status int, body string, he
 	b.tb.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	r, err := http.NewRequestWithContext(b.tb.Context(), method, "http://"+b.listener.Addr().String()+"/api/v1/"+path, http.NoBody)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	r.Close = true
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	answer, err := (&http.Client{Timeout: 2 * nimbustest.Limit}).Do(r)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	text, err := io.ReadAll(answer.Body)
-	must(b.tb, err, answer.Body.Close())
+	testbed.Must(b.tb, err, answer.Body.Close())
 	return answer.StatusCode, string(text), answer.Header
 }
 
@@ -61,7 +61,7 @@ func TestRights(t *testing.T) {
 	t.Parallel()
 	testbed.Long(t)
 	site, id := withWords(t, config.Conf{config.TopologyGroups: []any{"team"}, config.TopologyReadonlyUsers: []any{"reader"}})
-	must(t, site.State.AddEvents(t.Context(), []cluster.Event{{Topology: id, Why: "of words"}, {Topology: "gone-1-1", Why: "of gone"}}))
+	testbed.Must(t, site.State.AddEvents(t.Context(), []cluster.Event{{Topology: id, Why: "of words"}, {Topology: "gone-1-1", Why: "of gone"}}))
 	b := serveSite(t, site, config.Conf{
 		config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: acl, config.NimbusAdmins: []any{"admin"},
 		config.NimbusGroups: []any{"staff"}, config.StormGroupMappingService: "org.apache.storm.security.auth.FixedGroupsMapping",
@@ -107,7 +107,7 @@ func TestRights(t *testing.T) {
 			t.Errorf("%s sees %s", user, body)
 		}
 	}
-	must(t, sitestore.New(site.State).SetReport(t.Context(), sitestore.Report{
+	testbed.Must(t, sitestore.New(site.State).SetReport(t.Context(), sitestore.Report{
 		Site: "eu", Flows: []multisite.Flow{{Topology: id}}, Parts: []multisite.Part{{Topology: id}}, Advice: &balance.Advice{Slide: &multisite.Slide{}, Why: id},
 	}))
 	for user, want := range map[string]int{"colleague": 0, "reader": 2, "admin": 3} {
@@ -125,7 +125,7 @@ func TestPagesOfOthersDoNothing(t *testing.T) {
 	token := func(user string) string {
 		var session map[string]any
 		_, body, _ := b.do("GET session", as, user)
-		must(t, json.Unmarshal([]byte(body), &session))
+		testbed.Must(t, json.Unmarshal([]byte(body), &session))
 		text, _ := session["csrfToken"].(string)
 		return text
 	}

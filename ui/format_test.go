@@ -8,12 +8,14 @@ import (
 	"encoding/json"
 	"math"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestFormats(t *testing.T) {
 	t.Parallel()
 	numbers, err := json.Marshal([]double{0, 128, 0.001, 0.00025, 9999999, 1e7, -1.25e10, double(math.NaN())})
-	must(t, err)
+	testbed.Must(t, err)
 	links := logLinks{"http", 8000}
 	for _, c := range [][2]any{
 		{string(numbers), "[0.0,128.0,0.001,2.5E-4,9999999.0,1.0E7,-1.25E10,null]"},

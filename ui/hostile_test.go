@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
@@ -26,19 +27,19 @@ func TestSlowReadersHoldNoTurn(t *testing.T) {
 	b := start(t, time.Hour)
 	tcp, _ := b.listener.(*net.TCPListener)
 	raw, err := tcp.SyscallConn()
-	must(t, err)
-	must(t, raw.Control(func(fd uintptr) { // so the kernel cannot take a whole answer
-		must(t, syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_SNDBUF, 4096))
+	testbed.Must(t, err)
+	testbed.Must(t, raw.Control(func(fd uintptr) { // so the kernel cannot take a whole answer
+		testbed.Must(t, syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_SNDBUF, 4096))
 	}))
-	must(t, b.cluster.AddEvents(t.Context(), []cluster.Event{{Why: strings.Repeat("x", 512<<10)}}))
+	testbed.Must(t, b.cluster.AddEvents(t.Context(), []cluster.Event{{Why: strings.Repeat("x", 512<<10)}}))
 	for range maxReading + 1 {
 		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", b.listener.Addr().String())
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
-		must(t, conn.SetDeadline(time.Now().Add(nimbustest.Limit)))
+		testbed.Must(t, conn.SetDeadline(time.Now().Add(nimbustest.Limit)))
 		_, err = io.WriteString(conn, strings.Repeat("GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n", 100))
 		_, began := conn.Read(make([]byte, 1))
-		must(t, err, began)
+		testbed.Must(t, err, began)
 	}
 	if status, body := b.call(http.MethodGet, "/api/v1/state"); status != http.StatusOK {
 		t.Fatalf("a good peer gets %d %s", status, body)

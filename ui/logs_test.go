@@ -35,16 +35,16 @@ func portOf(l net.Listener) int64 { return int64(l.Addr().(*net.TCPAddr).Port) }
 func (b *bed) as(user, path string, headers ...string) string {
 	b.tb.Helper()
 	r, err := http.NewRequestWithContext(b.tb.Context(), http.MethodGet, "http://"+b.listener.Addr().String()+"/api/v1/"+path, http.NoBody)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	r.Close = true
 	r.Header.Set("X-Forwarded-User", user)
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	answer, err := (&http.Client{Timeout: nimbustest.Limit}).Do(r)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	text, err := io.ReadAll(answer.Body)
-	must(b.tb, err, answer.Body.Close())
+	testbed.Must(b.tb, err, answer.Body.Close())
 	return fmt.Sprint(answer.StatusCode, " ", cmp.Or(answer.Header.Get("Content-Disposition"), answer.Header.Get("Content-Type")), " ", string(text))
 }
 
@@ -57,12 +57,12 @@ func TestLogs(t *testing.T) {
 		config.UiFilter: "gust.ProxyHeader", config.GustLogviewerSecret: "0123456789abcdef", config.StormLocalHostname: nimbustest.Host, config.NimbusAdmins: []any{"root"},
 	}
 	cfg, err := viewer.ConfigFrom(conf, home)
-	must(t, err)
+	testbed.Must(t, err)
 	listeners, err := cfg.HTTP.Listen(t.Context(), nimbustest.Host)
 	slot := filepath.Join(config.ArtifactsDir(conf, home), id, "6700")
-	must(t, err, os.MkdirAll(slot, 0o700))
+	testbed.Must(t, err, os.MkdirAll(slot, 0o700))
 	for name, text := range map[string]string{"worker.yaml": "logs.users: [ann]", "worker.log": "a boom\n", "jstack-1.txt": "stacks", "../../../nimbus.log": "up"} {
-		must(t, os.WriteFile(filepath.Join(slot, name), []byte(text), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(slot, name), []byte(text), 0o600))
 	}
 	stopViewer := nimbustest.Background(t, "logviewer", viewer.New(cfg, viewer.Deps{Listeners: listeners, Log: site.Log}).Run)
 	conf = config.Merge(conf, config.Conf{config.LogviewerPort: portOf(listeners.Plain)})
@@ -141,7 +141,7 @@ func TestHostileLogviewer(t *testing.T) {
 		t.Errorf("without trust: %s", got)
 	}
 	trust := filepath.Join(t.TempDir(), "trust.pem")
-	must(t, os.WriteFile(trust, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: evil.Certificate().Raw}), 0o600))
+	testbed.Must(t, os.WriteFile(trust, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: evil.Certificate().Raw}), 0o600))
 	b := serveSite(t, site, config.Merge(conf, config.Conf{config.UiHttpsTruststorePath: trust}), nil)
 	for route, want := range map[string]string{"files": "200 application/json", "download": "200 attachment", "dumps": "502 application/json"} {
 		if got := b.as("", "logs/127.0.0.1/"+route, "Authorization", "hunter2", "Cookie", "hunter2", "Gust-Caller", "hunter2"); !strings.HasPrefix(got, want) {
@@ -186,15 +186,15 @@ func TestLogsAreShownOnceTheAdvisedLogviewerRuns(t *testing.T) {
 	site := nimbustest.Start(t, nimbustest.Options{})
 	site.Supervisor(t, "s1", 6700)
 	ports, err := testbed.Ports(1)
-	must(t, err)
+	testbed.Must(t, err)
 	conf := config.Conf{config.LogviewerPort: int64(ports[0]), config.StormLocalHostname: nimbustest.Host}
 	b := serveSite(t, site, conf, nil)
 	files := func() string { return b.as("", "logs/"+nimbustest.Host+"/files") }
 	nimbustest.Until(t, "the advice", func() bool { return strings.Contains(files(), "does gust logviewer run there?") })
 	cfg, err := viewer.ConfigFrom(conf, t.TempDir())
-	must(t, err)
+	testbed.Must(t, err)
 	listeners, err := cfg.HTTP.Listen(t.Context(), nimbustest.Host)
-	must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Background(t, "logviewer", viewer.New(cfg, viewer.Deps{Listeners: listeners, Log: site.Log}).Run)
 	if got := files(); !strings.HasPrefix(got, "200") {
 		t.Error(got)

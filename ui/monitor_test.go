@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -22,11 +23,11 @@ import (
 func (b *bed) listen(path, user string) (until func(event string) string, stop io.Closer) {
 	b.tb.Helper()
 	r, err := http.NewRequestWithContext(b.tb.Context(), http.MethodGet, "http://"+b.listener.Addr().String()+"/api/v1/"+path, http.NoBody)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	r.Close = true
 	r.Header.Set(as, user)
 	answer, err := (&http.Client{Timeout: 2 * nimbustest.Limit}).Do(r)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	b.tb.Cleanup(func() { _ = answer.Body.Close() })
 	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != "text/event-stream" {
 		b.tb.Fatalf("%s: %s %v", path, answer.Status, answer.Header)
@@ -68,7 +69,7 @@ func TestWhatGoesOnNow(t *testing.T) {
 	if _, body, _ := b.do("GET overview", as, "reader"); strings.Contains(body, "secret") || !strings.Contains(body, id) {
 		t.Errorf("the reader sees %s", body)
 	}
-	must(t, site.Client(t).Deactivate(t.Context(), "words"))
+	testbed.Must(t, site.Client(t).Deactivate(t.Context(), "words"))
 	if said := some(`status {"topologies":["` + id); strings.Contains(said, "problems") {
 		t.Errorf("the reader is told %s", said)
 	}
@@ -104,7 +105,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	}
 	b.expect(http.StatusServiceUnavailable, "64 event streams", "GET live")
 	b.expect(http.StatusOK, `"name":"words"`, "GET overview")
-	must(t, last.Close())
+	testbed.Must(t, last.Close())
 	nimbustest.Until(t, "there is room again", func() bool { return len(b.poller.streams) < maxStreams })
 
 	polls, began := map[time.Time]bool{}, time.Now()

@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -93,7 +94,7 @@ func startOther(t *testing.T, conf string) *other {
 	o := &other{conf: conf}
 	server := rpc.New(rpc.Config{Addr: nimbustest.Host + ":0", ShutdownGrace: time.Second}, storm.NewNimbusProcessor(o), zap.NewNop())
 	addr, err := server.Listen()
-	must(t, err)
+	testbed.Must(t, err)
 	tcp, _ := addr.(*net.TCPAddr)
 	o.port = tcp.Port
 	nimbustest.Background(t, "another nimbus", server.Run)

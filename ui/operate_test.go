@@ -27,12 +27,13 @@ func TestVersionsAndDrains(t *testing.T) {
 	drain := func(status int, says, body string) {
 		t.Helper()
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+b.listener.Addr().String()+"/api/v1/machines/drain", strings.NewReader(body))
-		must(t, err)
+		testbed.Must(t, err)
 		r.Close = true
 		answer, err := (&http.Client{Timeout: nimbustest.Limit}).Do(r)
-		must(t, err)
+		testbed.Must(t, err)
 		text, err := io.ReadAll(answer.Body)
-		if must(t, err, answer.Body.Close()); answer.StatusCode != status || !strings.Contains(string(text), says) {
+		testbed.Must(t, err, answer.Body.Close())
+		if answer.StatusCode != status || !strings.Contains(string(text), says) {
 			t.Errorf("%s: %s %s", body, answer.Status, text)
 		}
 	}
@@ -59,7 +60,7 @@ func TestAReaderSeesTheEventsOfEarlierVersions(t *testing.T) {
 		_, err := client.GetTopologyConf(t.Context(), first)
 		return err != nil
 	})
-	must(t, site.State.AddEvents(t.Context(), []cluster.Event{{Topology: first, Why: "of the first"}, {Topology: "words-9-9", Why: "of a namesake"}}))
+	testbed.Must(t, site.State.AddEvents(t.Context(), []cluster.Event{{Topology: first, Why: "of the first"}, {Topology: "words-9-9", Why: "of a namesake"}}))
 	b := serveSite(t, site, config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: acl}, nil)
 	for user, want := range map[string]int{"stranger": 0, "reader": 1} {
 		if _, body, _ := b.do("GET events", as, user); strings.Count(body, `"of `) != want {

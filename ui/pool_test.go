@@ -31,8 +31,8 @@ func TestUsersArePassedOn(t *testing.T) {
 	})})
 	id := nimbustest.Submit(t, storm.NewNimbusClient(digesttest.Dial(t, site.Addr(), "ann", "")), "words", nil, nimbustest.WordCount(1, 1, 1))
 	trail, err := audit.Open(site.Conf, "ui", "", site.Log)
-	must(t, err)
-	t.Cleanup(func() { must(t, trail.Close()) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, trail.Close()) })
 	// This UI has no authorizer, and its own user has no rights, so every decision is Nimbus's.
 	own := config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: "", config.NimbusAdmins: []any{"portal"}}
 	b := serveSite(t, site, own, func(cfg *Config, deps *Deps) {
@@ -54,7 +54,7 @@ func TestUsersArePassedOn(t *testing.T) {
 	b.expect(http.StatusForbidden, `user \"bob\"`, "GET topology/"+id+"?doAsUser=bob", as, "portal")
 	b.expect(http.StatusForbidden, "may not impersonate", "GET topology/"+id+"?doAsUser=ann", as, "bob")
 	text, err := os.ReadFile(filepath.Join(dir, "ui.log"))
-	must(t, err)
+	testbed.Must(t, err)
 	action := `","host":"127.0.0.1","operation":"POST","subject":"/api/v1/topology/` + id + `/deactivate","allowed":`
 	for _, want := range []string{
 		"bob" + action + "false", "ann" + action + "true", `"allowed":false,"reason":"401 Unauthorized"`, `"principal":"ann","real_user":"portal"`,
@@ -82,8 +82,8 @@ func TestUsersArePassedOnOverTLS(t *testing.T) {
 		return thriftauth.LazyClient(conf, thriftauth.Nimbus).Leader(way)
 	}
 	ann, err := leader.Dial(t.Context(), wayOf("ann"))
-	must(t, err)
-	defer func() { must(t, ann.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, ann.Close()) }()
 	id := nimbustest.Submit(t, ann.NimbusClient, "words", nil, nimbustest.WordCount(1, 1, 1))
 	own := config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: ""}
 	b := serveSite(t, site, own, func(_ *Config, deps *Deps) { deps.Nimbus = wayOf("daemon") })

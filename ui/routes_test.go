@@ -5,7 +5,6 @@
 package ui
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -25,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -41,13 +41,6 @@ type bed struct {
 	listener net.Listener
 }
 
-func must(tb testing.TB, errs ...error) {
-	tb.Helper()
-	if err := errors.Join(errs...); err != nil {
-		tb.Fatal(err)
-	}
-}
-
 // start runs a server over a cluster state that nobody else writes to.
 func start(tb testing.TB, timeout time.Duration) *bed {
 	tb.Helper()
@@ -60,11 +53,11 @@ func start(tb testing.TB, timeout time.Duration) *bed {
 func serveSite(tb testing.TB, site *nimbustest.Site, own config.Conf, tune func(*Config, *Deps)) *bed {
 	tb.Helper()
 	cfg, err := ConfigFrom(config.Merge(site.Conf, own))
-	must(tb, err)
+	testbed.Must(tb, err)
 	cfg.HTTP.Port, cfg.HTTP.Timeout = 0, nimbustest.Limit
 	deps := Deps{Nimbus: leader.Config{Seeds: []string{site.Addr()}}, Cluster: site.State, Log: site.Log}
 	deps.Listeners, err = cfg.HTTP.Listen(tb.Context(), nimbustest.Host)
-	must(tb, err)
+	testbed.Must(tb, err)
 	if tune != nil {
 		tune(&cfg, &deps)
 	}
@@ -77,13 +70,13 @@ func serveSite(tb testing.TB, site *nimbustest.Site, own config.Conf, tune func(
 func (b *bed) call(method, path string) (status int, body string) {
 	b.tb.Helper()
 	r, err := http.NewRequestWithContext(b.tb.Context(), method, "http://"+b.listener.Addr().String()+path, http.NoBody)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	r.Close = true
 	r.Header.Set("Origin", "http://other.example")
 	answer, err := (&http.Client{Timeout: nimbustest.Limit}).Do(r)
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	text, err := io.ReadAll(answer.Body)
-	must(b.tb, err, answer.Body.Close())
+	testbed.Must(b.tb, err, answer.Body.Close())
 	if h := answer.Header; h.Get("Access-Control-Allow-Origin") != "" || !strings.HasPrefix(h.Get("Content-Type"), "application/json") {
 		b.tb.Errorf("%s %s has the headers %v", method, path, h)
 	}
@@ -94,23 +87,23 @@ func TestRoutes(t *testing.T) {
 	t.Parallel()
 	b, ctx := start(t, nimbustest.Limit), t.Context()
 	for _, name := range []string{"words", "ü %41 <b>"} {
-		must(t, b.cluster.SetStorm(ctx, name+"-1-2", &storm.StormBase{Name: name, Status: storm.TopologyStatus_ACTIVE, Owner: new("alice")}))
+		testbed.Must(t, b.cluster.SetStorm(ctx, name+"-1-2", &storm.StormBase{Name: name, Status: storm.TopologyStatus_ACTIVE, Owner: new("alice")}))
 	}
 	shared := b.cluster.Batch()
 	shared.SetStorm(ctx, "far-us-1-2", &storm.StormBase{Name: "far", Status: storm.TopologyStatus_ACTIVE})
 	sitestore.SetTopology(shared, &multisite.Record{ID: "far-us-1-2", Home: "us"})
-	must(t, shared.Commit(ctx))
+	testbed.Must(t, shared.Commit(ctx))
 	slow := cluster.Event{
 		Time: 2000, Kind: cluster.StragglerFound, Topology: "words-1-2", Supervisor: "s1", Host: "h1", Why: "a move helps",
 		Straggler: &cluster.Straggler{Component: "count", FirstTask: 3, LastTask: 4, Port: 6700, Cause: "slow machine", Slower: 10, More: 1, Busy: 0.9},
 	}
-	must(t, b.cluster.SetStragglers(ctx, []cluster.Event{slow, {Topology: "words-1-2"}}),
+	testbed.Must(t, b.cluster.SetStragglers(ctx, []cluster.Event{slow, {Topology: "words-1-2"}}),
 		b.cluster.AddEvents(ctx, []cluster.Event{slow, {Time: 3000, Kind: cluster.SupervisorLost, Supervisor: "s2"}}),
 		statestore.New(b.cluster).SetInventory(ctx, "s1", statestore.Inventory{Host: "h1", Components: []statestore.StateComponent{
 			{Topology: "words", Owner: "alice", Component: "count", Tasks: 2, Here: []int32{1}, Entries: 5, Bytes: 640, Opened: 1000},
 			{Topology: "words", Owner: "bob", Component: "count", Tasks: 1, Here: []int32{0}},
 		}}))
-	must(t, sitestore.New(b.cluster).SetStreams(ctx, []query.Status{{
+	testbed.Must(t, sitestore.New(b.cluster).SetStreams(ctx, []query.Status{{
 		Name: "eu/trades", Definition: query.Definition{Schema: query.Schema{{Name: "price", Type: query.Float}}, RetainMB: 64}, Published: 9, Retained: 9,
 		Counts: query.Counts{Sent: 5, Shed: 4}, Grants: []query.Grant{{Site: "us", Rate: 5}}, Subscribers: []query.Subscriber{{Site: "us", Done: 9}},
 	}}))

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -28,7 +29,7 @@ func TestUsageOfWorkers(t *testing.T) {
 	const numbers = `"cpu_percent":12.5,"memory_bytes":1048576,"processes":3}`
 	for _, path := range []string{"topology/" + id + "/usage", "topology/" + id + "/flow", "supervisor/usage?id=s1"} {
 		nimbustest.Until(t, path+" has the one valid measurement", func() bool {
-			must(t, report.Report(t.Context(), client))
+			testbed.Must(t, report.Report(t.Context(), client))
 			_, body, _ := b.do("GET "+path, as, "reader")
 			return strings.Contains(body, numbers) && strings.Count(body, "cpu_percent") == 1
 		})

@@ -25,7 +25,7 @@ const strategy = "example.Plugins$Strategy"
 func compilePlugins(t *testing.T) []string {
 	t.Helper()
 	root, err := testbed.Root()
-	must(t, err)
+	testbed.Must(t, err)
 	home := testbed.Need(t, testbed.Stock)
 	classes := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), "javac", "-proc:none", "-cp", filepath.Join(home, "lib", "*"), "-d", classes,

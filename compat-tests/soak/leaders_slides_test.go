@@ -26,12 +26,12 @@ func (f *fleet) startPeer(t *testing.T) []string {
 	t.Helper()
 	dir, names := t.TempDir(), []string{"eu", "us"}
 	ports, err := testbed.Ports(len(names))
-	must(t, err)
+	testbed.Must(t, err)
 	inner, err := testbed.PortRanges(len(names), 10)
-	must(t, err)
+	testbed.Must(t, err)
 	var confs [2][]string
 	for i, name := range names {
-		must(t, sites.NewIdentity(dir, name))
+		testbed.Must(t, sites.NewIdentity(dir, name))
 		certificate, key := sites.Files(dir, name)
 		peers, _ := sites.Files(dir, names[1-i])
 		confs[i] = []string{
@@ -41,8 +41,8 @@ func (f *fleet) startPeer(t *testing.T) []string {
 		}
 	}
 	f.peer = gustcluster.Prepare(t, gustcluster.Options{Dir: filepath.Join(dir, "us"), Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: confs[1]})
-	must(t, f.peer.Start(t.Context()))
-	must(t, f.peer.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, f.peer.Start(t.Context()))
+	testbed.Must(t, f.peer.StartDaemon(t.Context(), gustcluster.Gateway))
 	return confs[0]
 }
 

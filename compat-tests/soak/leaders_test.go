@@ -103,13 +103,6 @@ func deal[T any](random *rand.Rand, among map[string]T) func() string {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newFleet(t *testing.T, seed uint64) *fleet {
 	t.Helper()
 	zktest.Need(t)
@@ -117,12 +110,12 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 	f := &fleet{random: rand.New(rand.NewPCG(seed, 0)), links: map[string]*zktest.Proxy{}, out: t.TempDir(), project: t.TempDir()}
 	var err error
 	f.ensemble, err = zktest.StartEnsemble(t.Context(), t.TempDir())
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(f.ensemble.Stop)
 	f.ports, err = gustcluster.NewDRPCPorts()
-	must(t, err)
+	testbed.Must(t, err)
 	f.drpc, err = gustcluster.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(f.ports.Conf("localhost"), "drpc.request.timeout.secs: 2")...)
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(f.drpc.Stop)
 	plugin, federation := compilePlugins(t), f.startPeer(t)
 	own := map[string][]string{}
@@ -143,18 +136,18 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 				t.Logf("end of %s:\n%s", name, testbed.Tail(filepath.Join(f.Dir, name+".out")))
 			}
 		}
-		must(t, f.Stop())
+		testbed.Must(t, f.Stop())
 	})
-	must(t, copyProject(f.project))
-	must(t, f.Start(t.Context()))
-	must(t, f.StartDaemon(t.Context(), gustcluster.Gateway))
-	must(t, f.submit(t.Context(), sliding, "-c", `gust.topology.sites={"*": "eu"}`))
+	testbed.Must(t, copyProject(f.project))
+	testbed.Must(t, f.Start(t.Context()))
+	testbed.Must(t, f.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, f.submit(t.Context(), sliding, "-c", `gust.topology.sites={"*": "eu"}`))
 	for i := 1; i < topologies; i++ {
-		must(t, f.submit(t.Context(), fmt.Sprint("t", i)))
+		testbed.Must(t, f.submit(t.Context(), fmt.Sprint("t", i)))
 	}
 	f.blobs = []string{"first"}
-	must(t, f.PutBlob(t.Context(), gustcluster.UsersBlob, []byte(f.blobs[0]), false))
-	must(t, f.settle(t.Context()))
+	testbed.Must(t, f.PutBlob(t.Context(), gustcluster.UsersBlob, []byte(f.blobs[0]), false))
+	testbed.Must(t, f.settle(t.Context()))
 	return f
 }
 

@@ -8,7 +8,6 @@ package bridge_test
 
 import (
 	"context"
-	"errors"
 	"net"
 	"sync"
 	"testing"
@@ -20,25 +19,19 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // startHub starts the streams of a site without peers, and returns the conf of its clients.
 func startHub(t *testing.T) config.Conf {
 	t.Helper()
 	keys, base, cfg := t.TempDir(), nimbustest.Start(t, nimbustest.Options{Quiet: true}), sites.Config{Name: "eu"}
-	must(t, sites.NewIdentity(keys, cfg.Name))
+	testbed.Must(t, sites.NewIdentity(keys, cfg.Name))
 	cfg.Certificate, cfg.Key = sites.Files(keys, cfg.Name)
 	identity, err := sites.LoadIdentity(cfg)
 	listener, err2 := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	conf := config.Merge(base.Conf, config.Conf{config.GustSiteName: cfg.Name})
 	hub := stream.NewHub(stream.ConfigFrom(conf, base.Dir, "127.0.0.1"), base.State, base.Log)
 	mesh := sites.NewMesh(cfg, identity, map[string]sites.Handler{stream.Kind: hub.Answer}, base.Log)
@@ -59,7 +52,7 @@ func TestAJobCopiesANamedStreamAcrossAFailure(t *testing.T) {
 	const rows = 3000
 	conf := startHub(t)
 	client, definition := stream.NewClient(conf), query.Definition{Schema: query.Schema{{Name: "n", Type: query.Int}}, RetainMB: 1}
-	must(t, client.Create(t.Context(), "in", definition), client.Create(t.Context(), "out", definition))
+	testbed.Must(t, client.Create(t.Context(), "in", definition), client.Create(t.Context(), "out", definition))
 	job := func(source dataflow.Source[int64], sink dataflow.Sink[int64]) *dataflow.Dataflow {
 		df := dataflow.New("copy")
 		df.CheckpointInterval = 50 * time.Millisecond
@@ -73,7 +66,7 @@ func TestAJobCopiesANamedStreamAcrossAFailure(t *testing.T) {
 	for i := range numbers {
 		numbers[i] = int64(i)
 	}
-	must(t, job(dataflow.Slice(numbers), bridge.StreamSink("in", []string{"n"}, encode)).Run(t.Context(), dataflow.RunOptions{}))
+	testbed.Must(t, job(dataflow.Slice(numbers), bridge.StreamSink("in", []string{"n"}, encode)).Run(t.Context(), dataflow.RunOptions{}))
 
 	wants := stream.Subscription{Query: query.Query{Fields: []string{"n"}}}
 	fails(t, job(bridge.StreamSource("in", wants, decode), brokenOnce()).Run(t.Context(), dataflow.RunOptions{}), "the sink is broken")
@@ -84,7 +77,7 @@ func TestAJobCopiesANamedStreamAcrossAFailure(t *testing.T) {
 	nimbustest.Until(t, "all rows are acked", func() bool {
 		var err error
 		streams, err = client.List(t.Context(), "")
-		must(t, err)
+		testbed.Must(t, err)
 		return len(streams[0].Subscribers) == 1 && streams[0].Subscribers[0].Done == rows
 	})
 	same(t, "the subscriber and the copied rows", []any{streams[0].Subscribers[0].Name, streams[1].Published}, "[copy.read 3000]")

@@ -7,7 +7,6 @@ package border
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -21,19 +20,13 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/tuple"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // words returns a topology with a spout in eu (task 4) and two bolts in us (tasks 3 and 5).
 func words() multisite.Record {
@@ -209,11 +202,11 @@ func FuzzTuples(f *testing.F) {
 func TestBufferKeepsWhatIsNotReleased(t *testing.T) {
 	dir, ctx := t.TempDir(), t.Context()
 	b, err := openBuffer(ctx, dir, zap.NewNop())
-	must(t, err)
-	must(t, b.add([]byte("a")), b.sync(ctx), b.release(b.journal.End()), b.add([]byte("b")), b.close(ctx))
+	testbed.Must(t, err)
+	testbed.Must(t, b.add([]byte("a")), b.sync(ctx), b.release(b.journal.End()), b.add([]byte("b")), b.close(ctx))
 	for _, want := range []string{"b", "ab"} {
 		b, err = openBuffer(ctx, dir, zap.NewNop())
-		must(t, err)
+		testbed.Must(t, err)
 		start, end := b.extent()
 		batches, err := b.read(nil, start, end)
 		var got []byte
@@ -223,6 +216,6 @@ func TestBufferKeepsWhatIsNotReleased(t *testing.T) {
 		if string(got) != want || b.release(end+1) == nil {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		must(t, err, b.close(ctx), os.WriteFile(filepath.Join(dir, "released"), []byte("sixteen bad bytes"), 0o600))
+		testbed.Must(t, err, b.close(ctx), os.WriteFile(filepath.Join(dir, "released"), []byte("sixteen bad bytes"), 0o600))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/tuple"
@@ -42,9 +43,9 @@ func destinationsIn(t *testing.T, b *Border, batch []byte) (all []string) {
 		var c wireTuple
 		var err error
 		batch, err = c.fromBatch(batch)
-		must(t, err)
+		testbed.Must(t, err)
 		ch, err := b.tasks.channelOf(&c, "eu")
-		must(t, err)
+		testbed.Must(t, err)
 		all = append(all, fmt.Sprint(ch.site, "/", c.task))
 	}
 	return all
@@ -60,7 +61,7 @@ func TestABroadcastReachesEachTaskOfEachRegionOnce(t *testing.T) {
 		r := workerReader{sorter: sorter{Border: eu.Border}}
 		for _, task := range c.sent {
 			payload := (&wireTuple{task: task, source: 6, stream: 2}).appendFrame(nil, 7, int64(task))[frameHead:]
-			must(t, r.add(t.Context(), frame.Frame{Code: int16(task), Payload: payload}))
+			testbed.Must(t, r.add(t.Context(), frame.Frame{Code: int16(task), Payload: payload}))
 		}
 		var got []string
 		edges := map[int32]int64{}
@@ -100,7 +101,7 @@ func TestACopyKeepsItsRegionInTheNextVersion(t *testing.T) {
 		old = (&wireTuple{task: 5, source: 6, stream: 2, region: region + 1}).appendToBatch(old)
 	}
 	fitting, leftovers, err := b.earlier[0].translateBatch(old)
-	must(t, err)
+	testbed.Must(t, err)
 	if diff := cmp.Diff([]string{"us/5"}, destinationsIn(t, b, fitting)); diff != "" {
 		t.Error(diff)
 	}

@@ -43,7 +43,7 @@ type near struct {
 func runEU(t *testing.T, dir string, s multisite.Record) *near {
 	t.Helper()
 	ports, err := testbed.Ports(1)
-	must(t, err)
+	testbed.Must(t, err)
 	s.Ports = map[string]int{}
 	for _, site := range s.Plan.Placement.Neighbours("eu") {
 		s.Ports[site] = ports[0]
@@ -76,7 +76,7 @@ func (n *near) dial(t *testing.T) (conn net.Conn) {
 		return conn != nil
 	})
 	t.Cleanup(func() { _ = conn.Close() })
-	must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	testbed.Must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 	return conn
 }
 
@@ -85,7 +85,7 @@ func (n *near) emit(t *testing.T, task uint64, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
 		c := wireTuple{task: task, source: 4, stream: 2, values: binary.BigEndian.AppendUint32(make([]byte, 1000), uint32(i))}
-		must(t, write(n.conn, c.appendFrame(nil, int64(i), 1)))
+		testbed.Must(t, write(n.conn, c.appendFrame(nil, int64(i), 1)))
 	}
 }
 
@@ -112,13 +112,13 @@ func awaitBlocked(t *testing.T, frames *frame.Reader, want ...int32) {
 	t.Helper()
 	for decoder := new(kryo.Decoder); ; {
 		f, err := frames.Next()
-		must(t, err)
+		testbed.Must(t, err)
 		if f.Kind != frame.Status {
 			t.Fatalf("frame of kind %v", f.Kind)
 		}
 		decoder.Reset(f.Payload)
 		status, err := decoder.Status()
-		must(t, err)
+		testbed.Must(t, err)
 		if slices.Equal(status.Blocked, want) {
 			return
 		}
@@ -220,21 +220,21 @@ func TestWindowsAreShedWhole(t *testing.T) {
 	s := words()
 	s.Plan.Shed = []multisite.Shed{{Policy: multisite.Window}}
 	buffer, err := openBuffer(t.Context(), t.TempDir(), zap.NewNop())
-	must(t, err)
+	testbed.Must(t, err)
 	q := outboundQueue{Border: New(Config{Span: s, Buffer: 1}, zap.NewNop()), channel: channel{Shed: 1}, buffer: buffer}
 	var kept []int
 	for half := range int64(6) {
 		h := batchBuilder{batch: good.appendToBatch(nil), tuples: 1}
-		must(t, q.applyShedding(&h, time.UnixMilli(1000+500*half)))
+		testbed.Must(t, q.applyShedding(&h, time.UnixMilli(1000+500*half)))
 		kept = append(kept, h.tuples)
 		switch half {
 		case 0:
-			must(t, buffer.add(h.batch))
+			testbed.Must(t, buffer.add(h.batch))
 		case 2:
-			must(t, buffer.release(buffer.end))
+			testbed.Must(t, buffer.release(buffer.end))
 		}
 	}
-	must(t, buffer.close(t.Context()))
+	testbed.Must(t, buffer.close(t.Context()))
 	if !slices.Equal(kept, []int{1, 1, 0, 0, 1, 1}) {
 		t.Errorf("kept %v", kept)
 	}
@@ -246,17 +246,17 @@ func TestAWorkerKeepsItsConnectionOverASlide(t *testing.T) {
 	c := wireTuple{task: 3, source: 4, stream: 2, values: binary.BigEndian.AppendUint32(make([]byte, 1000), 1)}
 	second := c.appendFrame(nil, 0, 0)
 	c.values = make([]byte, 1004)
-	must(t, write(eu.conn, append(c.appendFrame(nil, 0, 0), second[:500]...)))
+	testbed.Must(t, write(eu.conn, append(c.appendFrame(nil, 0, 0), second[:500]...)))
 	often.Until(t, "the first tuple", func() bool { return eu.Flow("us").Sent == 1 })
 
 	slid, err := s.Slide("eu", multisite.Slide{Component: "bolt", To: "eu"})
-	must(t, err)
+	testbed.Must(t, err)
 	cfg := eu.cfg
 	cfg.Span.Plan.Placement = slid
 	next := New(cfg, zap.NewNop())
 	eu.Retire(t.Context(), next)
 	eu.end()
-	must(t, write(eu.conn, second[500:]))
+	testbed.Must(t, write(eu.conn, second[500:]))
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	running.Go(func() { _ = next.Run(t.Context()) })
@@ -274,7 +274,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	eu.end()
 
 	next, err := s.Slide("eu", multisite.Slide{Component: "bolt", To: "eu"})
-	must(t, err)
+	testbed.Must(t, err)
 	s.Plan.Placement = next
 	eu = runEU(t, dir, s)
 	eu.emit(t, 3, 200, 201) // This worker does not know of the slide yet.
@@ -294,7 +294,7 @@ func TestASiteSendsOnlyForTasksThatItHasOrHad(t *testing.T) {
 	s := words()
 	for _, r := range []multisite.Slide{{Component: "spout", To: "asia"}, {Component: "spout", To: "mars"}, {Component: "tally", To: "moon"}} {
 		next, err := s.Slide("eu", r)
-		must(t, err)
+		testbed.Must(t, err)
 		s.Plan.Placement = next
 	}
 	for site, may := range map[string]bool{"eu": true, "asia": true, "mars": true, "moon": false} {
@@ -314,6 +314,6 @@ func TestIdleAndMalformedConnectionsAtAPort(t *testing.T) {
 		_, _ = eu.dial(t).Write(malformed[i%len(malformed)])
 	}
 	eu.emit(t, 3, 1, 2)
-	must(t, write(eu.dial(t), whole))
+	testbed.Must(t, write(eu.dial(t), whole))
 	often.Until(t, "an old and a new worker to be heard", func() bool { return eu.Flow("us").Sent == 3 })
 }

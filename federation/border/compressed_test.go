@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/internal/format/zstdframe/zstdtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestCompressedTuplesCrossTheBorder(t *testing.T) {
@@ -23,7 +24,7 @@ func TestCompressedTuplesCrossTheBorder(t *testing.T) {
 	send := func(number uint32, padding int) {
 		c := wireTuple{task: 3, source: 4, stream: 2, values: binary.BigEndian.AppendUint32(make([]byte, 1000), number)}
 		packed := zstdtest.Frame(c.appendFrame(nil, 1, 1)[frameHead:], padding)
-		must(t, write(eu.conn, append(binary.BigEndian.AppendUint32([]byte{0, 3}, uint32(len(packed))), packed...)))
+		testbed.Must(t, write(eu.conn, append(binary.BigEndian.AppendUint32([]byte{0, 3}, uint32(len(packed))), packed...)))
 	}
 	eu.emit(t, 3, 6, 7)
 	send(7, 0)

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
@@ -106,7 +107,7 @@ func TestEvictedTuplesThatTheSenderHasShedAreGivenUp(t *testing.T) {
 	eu, us := holding(t, words())
 	buffer := eu.allQueues()[0].buffer
 	_, end := buffer.extent()
-	must(t, buffer.release(end))
+	testbed.Must(t, buffer.release(end))
 	us.reprobe()
 	kept := int64(0)
 	often.Until(t, "all tuples to be delivered or given up", func() bool {
@@ -142,7 +143,7 @@ func TestTwoLanesDoNotTakeEachOthersBatch(t *testing.T) {
 		in.appendMessages(nil)
 		for _, old := range in.batches {
 			if old.residence == requested {
-				must(t, b.refill(old, &batch{size: old.size, body: good.appendToBatch(nil), tuples: old.tuples}))
+				testbed.Must(t, b.refill(old, &batch{size: old.size, body: good.appendToBatch(nil), tuples: old.tuples}))
 			}
 		}
 		in.evict()
@@ -157,8 +158,8 @@ func TestTwoLanesDoNotTakeEachOthersBatch(t *testing.T) {
 func TestAStoppingBorderWritesWhatItHasGivenToAWorker(t *testing.T) {
 	t.Parallel()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err)
-	defer func() { must(t, listener.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, listener.Close()) }()
 	b := inUS()
 	ctx, stop := context.WithCancel(t.Context())
 	var using sync.WaitGroup
@@ -167,9 +168,9 @@ func TestAStoppingBorderWritesWhatItHasGivenToAWorker(t *testing.T) {
 	address := listener.Addr().String()
 	using.Go(func() { b.useWorker(ctx, address) })
 	conn, err := listener.Accept()
-	must(t, err)
-	defer func() { must(t, conn.Close()) }()
-	must(t, writeStatus(conn, "w", kryo.Status{Free: []int32{3}}))
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, conn.Close()) }()
+	testbed.Must(t, writeStatus(conn, "w", kryo.Status{Free: []int32{3}}))
 	const unwritten = 8 << 20 // more than the sockets hold
 	often.Until(t, "the worker", func() bool {
 		b.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // cyclic returns words with a cycle of "bolt" in us and "tally" in eu.
@@ -44,7 +45,7 @@ func TestAFullCycleStopsItsSpoutsAndNotItsBolts(t *testing.T) {
 
 	underWay := ref{fromUS, 0}.root()
 	eu.emit(t, 3, 100, 101)
-	must(t, write(eu.conn, (&wireTuple{task: 3, source: 4, stream: 2, values: make([]byte, 1004)}).appendFrame(nil, underWay, 1)))
+	testbed.Must(t, write(eu.conn, (&wireTuple{task: 3, source: 4, stream: 2, values: make([]byte, 1004)}).appendFrame(nil, underWay, 1)))
 	often.Until(t, "the ack of the tuple that is under way", func() bool { return acked(underWay) })
 	flow := eu.Flow("us")
 	if acked(100) {

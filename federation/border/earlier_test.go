@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/javahash"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"
 )
@@ -53,9 +54,9 @@ func leaveTuples(t *testing.T, count int64) (root string) {
 	eu := runEU(t, filepath.Join(root, "words"), words())
 	for n := range count {
 		values, err := kryo.AppendValues(nil, []any{n})
-		must(t, err)
+		testbed.Must(t, err)
 		for _, task := range []uint64{3, 5} {
-			must(t, write(eu.conn, (&wireTuple{task: task, source: 4, stream: 2, values: values}).appendFrame(nil, 0, 0)))
+			testbed.Must(t, write(eu.conn, (&wireTuple{task: task, source: 4, stream: 2, values: values}).appendFrame(nil, 0, 0)))
 		}
 	}
 	often.Until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == 2*count })
@@ -147,7 +148,7 @@ func TestAStandbyHandsOverTheTuplesOfAnEarlierVersion(t *testing.T) {
 	if active.AdoptFrom(t.Context(), "other", nil) == nil {
 		t.Error("the tuples of another topology were adopted")
 	}
-	must(t, HandOver(t.Context(), standby, zap.NewNop(), func(batches [][]byte) error { return active.AdoptFrom(t.Context(), "words", batches) }))
+	testbed.Must(t, HandOver(t.Context(), standby, zap.NewNop(), func(batches [][]byte) error { return active.AdoptFrom(t.Context(), "words", batches) }))
 	expectTuples(t, us, 20, byKey)
 	if active.Flow("eu").Leftovers() == 0 {
 		t.Error("the tuples for the other bolt are gone")
@@ -166,7 +167,7 @@ func FuzzEarlierBatches(f *testing.F) {
 			var err error
 			fitting, err = c.fromBatch(fitting)
 			_, refused := b.tasks.channelOf(&c, "eu")
-			must(t, err, refused)
+			testbed.Must(t, err, refused)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
 	statuses, kept := framesOf(eu.conn), eu.Flow("us").Sent
 	awaitBlocked(t, statuses, 3, 5)
 
-	must(t, os.Remove(filler))
+	testbed.Must(t, os.Remove(filler))
 	awaitBlocked(t, statuses)
 	eu.far.Store(us)
 	got := arrived(t, us, kept)
@@ -75,19 +75,19 @@ func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
 	eu.emit(t, 3, 1, 2)
 	often.Until(t, "the first ack", func() bool { return acked() == 1 })
 	files, err := filepath.Glob(filepath.Join(disk, "words", "0.0", "3.0.us", "*-0*"))
-	must(t, err)
+	testbed.Must(t, err)
 	file, err := os.OpenFile(files[0], os.O_RDWR, 0)
-	must(t, err)
-	must(t, unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 2<<10, 8<<20), file.Close())
+	testbed.Must(t, err)
+	testbed.Must(t, unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 2<<10, 8<<20), file.Close())
 	filler := testbed.Fill(t, disk)
-	must(t, write(eu.conn, (&wireTuple{task: 3, source: 4, stream: 2, values: make([]byte, 8<<10)}).appendFrame(nil, 2, 1)))
+	testbed.Must(t, write(eu.conn, (&wireTuple{task: 3, source: 4, stream: 2, values: make([]byte, 8<<10)}).appendFrame(nil, 2, 1)))
 	often.Until(t, "the second to be taken", func() bool { return eu.Flow("us").Sent == 2 })
 	eu.emit(t, 3, 3, 4)
 	often.Until(t, "the third to be dropped", func() bool { return eu.Flow("us").Dropped == 1 })
 	if acked() != 1 {
 		t.Error("a tuple is acked that the disk does not have")
 	}
-	must(t, os.Remove(filler))
+	testbed.Must(t, os.Remove(filler))
 	often.Until(t, "the second ack", func() bool { return acked() == 2 })
 }
 
@@ -105,14 +105,14 @@ func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 		eu.end()
 		for _, name := range []string{"3.0.us", "5.0.us"} { // Reopening frees their preallocated space.
 			b, err := openBuffer(t.Context(), filepath.Join(dir, "0.0", name), zap.NewNop())
-			must(t, err)
-			must(t, b.close(t.Context()))
+			testbed.Must(t, err)
+			testbed.Must(t, b.close(t.Context()))
 		}
 		filler := testbed.Fill(t, disk)
 		info, err := os.Stat(filler)
-		must(t, err)
+		testbed.Must(t, err)
 		s.Plan.Placement, err = s.Slide("eu", multisite.Slide{Component: "bolt", To: "eu"})
-		must(t, err, os.Truncate(filler, info.Size()-room))
+		testbed.Must(t, err, os.Truncate(filler, info.Size()-room))
 
 		eu = runEU(t, dir, s) // runEU waits for the port, which opens after re-routing.
 		if f := eu.Flow("eu"); f.Waiting < all*1000-room {
@@ -148,7 +148,7 @@ func TestOnlyATupleWithAnAnchorGetsATree(t *testing.T) {
 		us.Assign(map[int32]string{2: "w", 3: "w"})
 		us.handleAnswers([]answer{{root: us.probe, acker: 2}})
 		eu.far.Store(us)
-		must(t, write(eu.conn, good.appendFrame(nil, 7, test.edge)))
+		testbed.Must(t, write(eu.conn, good.appendFrame(nil, 7, test.edge)))
 		often.Until(t, "the tuple", func() bool { return us.Flow("eu").Received == 1 })
 		us.reprobe() // as when its worker dies
 		us.handleAnswers([]answer{{root: us.probe, acker: 2}})

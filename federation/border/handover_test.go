@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestBuffersAreDeletedOnlyAfterTheirHandover(t *testing.T) {
@@ -30,7 +32,7 @@ func TestBuffersAreDeletedOnlyAfterTheirHandover(t *testing.T) {
 	if active.Adopt(t.Context(), [][]byte{{0xff}}) == nil {
 		t.Error("a malformed batch was adopted")
 	}
-	must(t, HandOver(t.Context(), dir, zap.NewNop(), func(batches [][]byte) error { return active.Adopt(t.Context(), batches) }))
+	testbed.Must(t, HandOver(t.Context(), dir, zap.NewNop(), func(batches [][]byte) error { return active.Adopt(t.Context(), batches) }))
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the buffers are still there: %v", err)
 	}
@@ -51,6 +53,6 @@ func FuzzAdopt(f *testing.F) {
 	f.Fuzz(func(t *testing.T, batch []byte) {
 		active := runEU(t, t.TempDir(), words())
 		_ = active.Adopt(t.Context(), [][]byte{batch})
-		must(t, active.Adopt(t.Context(), [][]byte{whole}))
+		testbed.Must(t, active.Adopt(t.Context(), [][]byte{whole}))
 	})
 }

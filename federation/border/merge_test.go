@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/tuple"
 )
@@ -420,7 +421,7 @@ func TestAnOlderReceiverGetsNeitherStampsNorClocks(t *testing.T) {
 	near, far := net.Pipe()
 	s := &sender{buffer: q.buffer, conn: near}
 	s.pendingClock.Store(&pendingClock{at: 1})
-	must(t, s.handle(releaseMessage))
+	testbed.Must(t, s.handle(releaseMessage))
 	go func() {
 		for sent := true; sent; {
 			sent, _ = s.sendNext()
@@ -428,7 +429,7 @@ func TestAnOlderReceiverGetsNeitherStampsNorClocks(t *testing.T) {
 		_ = near.Close()
 	}()
 	wire, err := io.ReadAll(far)
-	must(t, err)
+	testbed.Must(t, err)
 	if size := binary.BigEndian.Uint32(wire[8:]); int(size) != len(wire)-batchHead || wire[batchHead] != 3 {
 		t.Errorf("got %d bytes that begin with %x, want one batch that begins with its task", len(wire), wire[:batchHead+stampSize])
 	}

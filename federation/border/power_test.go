@@ -21,17 +21,17 @@ func TestBufferSurvivesPowerLoss(t *testing.T) {
 	disk := testbed.NewPowerDisk(t)
 	dir, ctx := filepath.Join(disk.Dir, "topology", "channel"), t.Context()
 	b, err := openBuffer(ctx, dir, zap.NewNop())
-	must(t, err)
-	must(t, b.add([]byte("released")), b.sync(ctx), b.release(b.journal.End()), b.trim(), b.add([]byte("acked")), b.sync(ctx))
+	testbed.Must(t, err)
+	testbed.Must(t, b.add([]byte("released")), b.sync(ctx), b.release(b.journal.End()), b.trim(), b.add([]byte("acked")), b.sync(ctx))
 	disk.Cut()
 	_ = b.close(ctx) // The disk no longer accepts writes.
 	disk.Reboot()
 
 	b, err = openBuffer(ctx, dir, zap.NewNop())
-	must(t, err)
+	testbed.Must(t, err)
 	start, end := b.extent()
 	batches, err := b.read(nil, start, end)
-	must(t, err, b.close(ctx))
+	testbed.Must(t, err, b.close(ctx))
 	if last := string(batches[len(batches)-1].Body); last != "acked" {
 		t.Errorf("the last batch after the power loss is %q", last)
 	}
@@ -54,7 +54,7 @@ func TestAdoptedTuplesSurvivePowerLoss(t *testing.T) {
 	defer stop()
 	var running sync.WaitGroup
 	running.Go(func() { _ = doomed.Run(ctx) }) // It ends with an error, since it cannot write any more.
-	must(t, HandOver(ctx, standby, zap.NewNop(), func(batches [][]byte) error { return doomed.Adopt(ctx, batches) }))
+	testbed.Must(t, HandOver(ctx, standby, zap.NewNop(), func(batches [][]byte) error { return doomed.Adopt(ctx, batches) }))
 	disk.Cut()
 	stop()
 	running.Wait()

@@ -21,6 +21,6 @@ func TestAStreamOnAnotherDiskCanBeGivenUp(t *testing.T) {
 	nimbustest.Until(t, "the advice", func() bool {
 		return strings.Contains(fmt.Sprint(client.Create(t.Context(), "notes", notes())), "give the stream up with gust stream rm")
 	})
-	must(t, client.Remove(t.Context(), "notes"), client.Create(t.Context(), "notes", notes()))
+	testbed.Must(t, client.Remove(t.Context(), "notes"), client.Create(t.Context(), "notes", notes()))
 	publish(t, client, 2)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -30,11 +31,11 @@ func (s *site) authorize(t *testing.T) {
 	})
 	s.StartNimbus(t, nil)
 	cfg, err := ConfigFrom(s.Conf, s.Dir, nimbustest.Host)
-	must(t, err)
+	testbed.Must(t, err)
 	deps, way := s.gateway.Deps, leader.Config{Seeds: []string{s.Addr()}, RPC: digesttest.Login(t, "storm")}
 	deps.Nimbus = func(ctx context.Context) (*leader.Nimbus, error) { return leader.Dial(ctx, way) }
 	deps.Identity, err = sites.LoadIdentity(cfg.Site)
-	must(t, err)
+	testbed.Must(t, err)
 	s.gateway = New(cfg, deps)
 	s.stop = nimbustest.Background(t, "gateway", s.gateway.Run)
 }
@@ -59,7 +60,7 @@ func TestSitePartsPassBetweenSitesWithAuthorizers(t *testing.T) {
 	})
 	key := id + ".shipped.model"
 	meta, err := admin.GetBlobMeta(t.Context(), key)
-	must(t, err)
+	testbed.Must(t, err)
 	if got := getBlob(t, admin, key); got != "of ann" || authz.BlobRights(meta.Settable.Acl, summary.GetOwner())&authz.BlobRead == 0 {
 		t.Errorf("the blob is %q with %v, and the owner is %s", got, meta.Settable, summary.GetOwner())
 	}
@@ -77,7 +78,7 @@ func TestAPeersUserDoesNotGetAnothersState(t *testing.T) {
 		c := storm.NewNimbusClient(digesttest.Dial(t, eu.Addr(), user, ""))
 		id = nimbustest.Submit(t, c, "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
 		return id, func() {
-			must(t, c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+			testbed.Must(t, c.KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
 			nimbustest.Until(t, "the name to be free", func() bool { // The cluster state loses the topology before Nimbus does.
 				_, err := c.GetTopologySummaryByName(t.Context(), "words")
 				_, free := errors.AsType[*storm.NotAliveException](err)

@@ -30,7 +30,7 @@ func TestAClonedGatewayRefusesToRun(t *testing.T) {
 		}
 		if withDisk {
 			text, err := os.ReadFile(filepath.Join(original.gateway.cfg.Dir, diskFile))
-			must(t, err, os.WriteFile(filepath.Join(cfg.Dir, diskFile), text, 0o600))
+			testbed.Must(t, err, os.WriteFile(filepath.Join(cfg.Dir, diskFile), text, 0o600))
 		}
 		err := New(cfg, original.gateway.Deps).Run(t.Context())
 		if _, ok := errors.AsType[*claim.DuplicateError](err); !ok {
@@ -67,7 +67,7 @@ func TestAnAcceptedImageReplacesNoNewerMirror(t *testing.T) {
 	cfg := d.active.gateway.cfg
 	images := map[string]string{cfg.Dir: t.TempDir(), cfg.Streams.Dir: t.TempDir()}
 	for dir, image := range images {
-		must(t, os.CopyFS(image, os.DirFS(dir)))
+		testbed.Must(t, os.CopyFS(image, os.DirFS(dir)))
 	}
 	restart := func() {
 		d.active = d.eu.startOn(t, hostA)
@@ -80,9 +80,9 @@ func TestAnAcceptedImageReplacesNoNewerMirror(t *testing.T) {
 	d.standby.stop()
 	d.active.loseDisk(t)
 	for dir, image := range images {
-		must(t, os.CopyFS(dir, os.DirFS(image)))
+		testbed.Must(t, os.CopyFS(dir, os.DirFS(image)))
 	}
-	must(t, os.WriteFile(filepath.Join(cfg.Dir, "claim.accept"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(cfg.Dir, "claim.accept"), nil, 0o600))
 	restart()
 	d.checkRows(t)
 }

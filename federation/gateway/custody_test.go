@@ -56,7 +56,7 @@ func TestAGatewayIsRetiredOnlyAfterItsTuplesAreHandedOver(t *testing.T) {
 
 	t.Log("the gateway returns, but a buffer that cannot be opened keeps it from handing anything over")
 	obstacle := filepath.Join(former.gateway.cfg.Dir, d.id, "0.0", "!", "released")
-	must(t, os.MkdirAll(obstacle, 0o700))
+	testbed.Must(t, os.MkdirAll(obstacle, 0o700))
 	d.standby = d.eu.startOn(t, hostA)
 	var status sitestore.GatewayStatus
 	nimbustest.Until(t, "its mirrors to be complete", func() bool {
@@ -70,7 +70,7 @@ func TestAGatewayIsRetiredOnlyAfterItsTuplesAreHandedOver(t *testing.T) {
 	d.awaitDataProblem(t, true)
 
 	t.Log("it is retired as soon as it is shown as in sync")
-	must(t, os.Remove(obstacle))
+	testbed.Must(t, os.Remove(obstacle))
 	nimbustest.Until(t, "the hand-over", func() bool { return d.statusOfA().InSync })
 	d.standby.loseDisk(t)
 	d.awaitDataProblem(t, false)
@@ -108,7 +108,7 @@ func TestALostDiskWithTuplesIsAProblemUntilItIsGivenUp(t *testing.T) {
 	}
 
 	t.Log("the active gateway's buffers of an unknown topology are not mirrored")
-	must(t, os.MkdirAll(filepath.Join(active.cfg.Dir, "absent", "0.0", "channel"), 0o700))
+	testbed.Must(t, os.MkdirAll(filepath.Join(active.cfg.Dir, "absent", "0.0", "channel"), 0o700))
 	d.awaitDataProblem(t, true)
 }
 

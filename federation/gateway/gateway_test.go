@@ -7,7 +7,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -23,13 +22,6 @@ import (
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 type site struct {
 	*nimbustest.Site
@@ -55,7 +47,7 @@ func startPairWith(t *testing.T, tune func(name string, conf config.Conf, peer m
 	t.Helper()
 	dir, names, both := t.TempDir(), []string{"eu", "us"}, [2]*site{}
 	ports, err := testbed.Ports(4)
-	must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
+	testbed.Must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
 	for i, name := range names {
 		own, key := sites.Files(dir, name)
 		other, _ := sites.Files(dir, names[1-i])
@@ -79,15 +71,16 @@ func startPairWith(t *testing.T, tune func(name string, conf config.Conf, peer m
 func (s *site) start(t *testing.T, tune func(*Config)) {
 	t.Helper()
 	cfg, err := ConfigFrom(s.Conf, s.Dir, nimbustest.Host)
-	if must(t, err); tune != nil {
+	testbed.Must(t, err)
+	if tune != nil {
 		tune(&cfg)
 	}
 	identity, err := sites.LoadIdentity(cfg.Site)
-	must(t, err)
+	testbed.Must(t, err)
 	seeds := leader.Config{Seeds: []string{s.Addr()}}
 	trail, err := audit.Open(s.Conf, "gateway", s.Dir, s.Log)
-	must(t, err)
-	t.Cleanup(func() { must(t, trail.Close()) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, trail.Close()) })
 	dial := func(ctx context.Context) (*leader.Nimbus, error) { return leader.Dial(ctx, seeds) }
 	s.gateway = New(cfg, Deps{Identity: identity, Cluster: s.State, Log: s.Log, Audit: trail, ConfFiles: s.files, Nimbus: dial})
 	g := s.gateway
@@ -111,7 +104,7 @@ func (s *site) awaitStatus(t *testing.T, id string, want storm.TopologyStatus) {
 	t.Helper()
 	nimbustest.Until(t, fmt.Sprint("status ", want), func() bool {
 		base, err := s.State.Storm(t.Context(), id)
-		must(t, err)
+		testbed.Must(t, err)
 		return base == nil && want == 0 || base != nil && base.Status == want
 	})
 }
@@ -128,13 +121,17 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 	id := eu.submit(t, 2)
 	nimbustest.Until(t, "an acker, a splitter and four counters", func() bool { return machine.Executors(id) == 6 })
 	conf, err := us.Client(t).GetTopologyConf(ctx, id)
-	if must(t, err); strings.Contains(conf, "only.in.eu") || strings.Contains(conf, eu.Dir) || !strings.Contains(conf, "only.in.us") {
+	testbed.Must(t, err)
+	if strings.Contains(conf, "only.in.eu") || strings.Contains(conf, eu.Dir) {
+		t.Errorf("conf in us: %s", conf)
+	}
+	if !strings.Contains(conf, "only.in.us") {
 		t.Errorf("conf in us: %s", conf)
 	}
 	us.stop()
 	us.StopNimbus()
 	levels := &storm.LogConfig{NamedLoggerLevel: map[string]*storm.LogLevel{"ROOT": {Action: storm.LogLevelAction_UPDATE, TargetLogLevel: new("DEBUG")}}}
-	must(t, home.Deactivate(ctx, "words"), home.SetLogConfig(ctx, id, levels),
+	testbed.Must(t, home.Deactivate(ctx, "words"), home.SetLogConfig(ctx, id, levels),
 		home.Rebalance(ctx, "words", &storm.RebalanceOptions{WaitSecs: new(int32), NumExecutors: map[string]int32{"count": 1, "split": 1}}))
 	us.StartNimbus(t, nil)
 	us.start(t, nil)
@@ -146,7 +143,7 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 	if got, err := us.State.LogConfig(ctx, id); err != nil || got == nil || got.NamedLoggerLevel["ROOT"] == nil {
 		t.Errorf("levels: %v, %v", got, err)
 	}
-	must(t, us.Client(t).KillTopologyWithOpts(ctx, "eu/words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, us.Client(t).KillTopologyWithOpts(ctx, "eu/words", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.awaitStatus(t, id, 0)
 	nimbustest.Until(t, "no record is left", func() bool {
 		records, err := sitestore.New(us.State).Topologies(ctx)
@@ -172,9 +169,9 @@ func TestARebalanceNamesTheComponentOfOneSite(t *testing.T) {
 			t.Errorf("%s: %v", key, err)
 		}
 	}
-	must(t, rebalance("us/count", 2))
+	testbed.Must(t, rebalance("us/count", 2))
 	counters(3, 2)
-	must(t, rebalance("count", 2))
+	testbed.Must(t, rebalance("count", 2))
 	counters(1, 1)
 }
 
@@ -183,7 +180,7 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 	ctx, now := t.Context(), &storm.KillOptions{WaitSecs: new(int32)}
 	home := eu.Client(t)
 	next := func() string {
-		must(t, eu.Client(t).KillTopologyWithOpts(ctx, "words", now))
+		testbed.Must(t, eu.Client(t).KillTopologyWithOpts(ctx, "words", now))
 		nimbustest.Until(t, "the name is free", func() bool {
 			free, err := home.IsTopologyNameAllowed(ctx, "words")
 			return err == nil && free
@@ -204,7 +201,7 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 		summary, err := member.GetTopologySummaryByName(ctx, "words")
 		return err == nil && summary.ID == id
 	})
-	must(t, member.KillTopologyWithOpts(ctx, "words", now))
+	testbed.Must(t, member.KillTopologyWithOpts(ctx, "words", now))
 	eu.awaitFlowReason(t, "killed there")
 	eu.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 
@@ -240,14 +237,14 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 	if err := slide(multisite.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "not a peer") {
 		t.Errorf("to mars: %v", err)
 	}
-	must(t, slide(multisite.Slide{From: "eu", To: "us", DryRun: true}), slide(multisite.Slide{Component: "count", Tasks: 1, To: "us"}))
+	testbed.Must(t, slide(multisite.Slide{From: "eu", To: "us", DryRun: true}), slide(multisite.Slide{Component: "count", Tasks: 1, To: "us"}))
 	have(4, 2)
-	must(t, slide(multisite.Slide{From: "eu", To: "us"}))
+	testbed.Must(t, slide(multisite.Slide{From: "eu", To: "us"}))
 	have(0, 4)
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	us.stop()
-	must(t, slide(multisite.Slide{From: "us", To: "eu"}))
+	testbed.Must(t, slide(multisite.Slide{From: "us", To: "eu"}))
 	have(4, 4)
 	us.start(t, nil)
 	have(4, 0)

@@ -26,9 +26,9 @@ func TestTheDiskFileSurvivesPowerLoss(t *testing.T) {
 	t.Parallel()
 	power := testbed.NewPowerDisk(t)
 	dir := filepath.Join(power.Dir, "gateway")
-	must(t, os.Mkdir(dir, 0o700))
+	testbed.Must(t, os.Mkdir(dir, 0o700))
 	want, err := openDisk(dir)
-	must(t, err)
+	testbed.Must(t, err)
 	for range 2 {
 		power.Cut()
 		power.Reboot()
@@ -36,7 +36,7 @@ func TestTheDiskFileSurvivesPowerLoss(t *testing.T) {
 			t.Fatalf("%+v has become %+v, %v", want, got, err)
 		}
 		want.Role = roleActive
-		must(t, want.write(dir))
+		testbed.Must(t, want.write(dir))
 	}
 }
 

@@ -34,20 +34,24 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 		t.Helper()
 		err := eu.gateway.requestSlide(ctx, r)
 		record, err2 := sitestore.New(eu.State).Topology(ctx, id)
-		if must(t, err2); !strings.Contains(fmt.Sprint(err), why) || record.Plan.Placement.Runs("us") || inEU.Executors(id) != 4 {
+		testbed.Must(t, err2)
+		if !strings.Contains(fmt.Sprint(err), why) || record.Plan.Placement.Runs("us") {
+			t.Fatalf("%s: %v, with %+v", why, err, record.Plan.Placement)
+		}
+		if inEU.Executors(id) != 4 {
 			t.Fatalf("%s: %v, with %+v", why, err, record.Plan.Placement)
 		}
 	}
 	stays("already alive")
 
-	must(t, us.Client(t).KillTopologyWithOpts(ctx, "us/words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, us.Client(t).KillTopologyWithOpts(ctx, "us/words", &storm.KillOptions{WaitSecs: new(int32)}))
 	nimbustest.Until(t, "us to take it back", func() bool {
 		return eu.gateway.requestSlide(ctx, multisite.Slide{Topology: id, From: "eu", To: "us", DryRun: true}) == nil
 	})
 	stays("no free slot")
 
 	inUS := us.Supervisor(t, "u", 6700)
-	must(t, eu.gateway.requestSlide(ctx, r))
+	testbed.Must(t, eu.gateway.requestSlide(ctx, r))
 	nimbustest.Until(t, "a counter and an acker in us", func() bool { return inEU.Executors(id) == 3 && inUS.Executors(id) == 2 })
 	r.Component, r.To = "us/split", "eu"
 	eu.requireRefusal(t, r, "no such task")
@@ -64,7 +68,7 @@ func TestASiteThatReturnsWithAnOldTopologyTakesTheNewOne(t *testing.T) {
 	old := eu.submit(t, 1)
 	us.awaitSitePart(t, old)
 	us.stop()
-	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	home := eu.Client(t)
 	nimbustest.Until(t, "the name is free", func() bool {
 		free, err := home.IsTopologyNameAllowed(t.Context(), "words")
@@ -85,7 +89,7 @@ func TestTheBordersSpoutIsInNoList(t *testing.T) {
 	user, err := home.GetUserTopology(ctx, id)
 	info, err2 := home.GetTopologyInfoByName(ctx, "eu/words")
 	page, err3 := home.GetTopologyPageInfo(ctx, id, ":all-time", true)
-	must(t, err, err2, err3)
+	testbed.Must(t, err, err2, err3)
 	for _, list := range []any{user.Spouts, info.Executors, page.IDToSpoutAggStats, info.Errors} {
 		if text := fmt.Sprint(list); strings.Contains(text, topology.BorderID) || !strings.Contains(text, "spout") {
 			t.Errorf("%T: %s", list, text)

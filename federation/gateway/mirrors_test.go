@@ -61,7 +61,7 @@ func (s *site) loseDisk(t *testing.T) {
 	t.Helper()
 	s.stop()
 	cfg := s.gateway.cfg
-	must(t, os.RemoveAll(cfg.Dir), os.RemoveAll(cfg.Streams.Dir), os.RemoveAll(cfg.replicaStoreDir()))
+	testbed.Must(t, os.RemoveAll(cfg.Dir), os.RemoveAll(cfg.Streams.Dir), os.RemoveAll(cfg.replicaStoreDir()))
 }
 
 // awaitInSync also waits until the standby has no buffers of its own left.
@@ -175,7 +175,7 @@ func TestAStandbyHasTheRowsOfAStreamWhoseSyncHasFailed(t *testing.T) {
 		}
 		return p.Flush(ctx)
 	}
-	must(t, confirm(t.Context(), "before"))
+	testbed.Must(t, confirm(t.Context(), "before"))
 	d.awaitInSync(t)
 
 	repair := disk.FailSyncs()
@@ -184,7 +184,7 @@ func TestAStandbyHasTheRowsOfAStreamWhoseSyncHasFailed(t *testing.T) {
 	repair()
 	nimbustest.Until(t, "a row is confirmed", func() bool { return confirm(t.Context(), "after") == nil })
 	d.awaitInSync(t)
-	must(t, confirm(t.Context(), "last"))
+	testbed.Must(t, confirm(t.Context(), "last"))
 	d.active.stop()
 	d.standby.awaitRole(t, roleActive)
 
@@ -286,7 +286,7 @@ func TestAMirrorThatNoLedgerNamesIsNotServed(t *testing.T) {
 	d.standby.stop()
 	d.work(t)
 	d.active.stop()
-	must(t, sitestore.New(d.eu.State).StreamLedger(sitestore.GatewayID{}).Write(t.Context(), struct{}{}))
+	testbed.Must(t, sitestore.New(d.eu.State).StreamLedger(sitestore.GatewayID{}).Write(t.Context(), struct{}{}))
 	d.eu.startOn(t, hostB).awaitRole(t, roleActive)
 	nimbustest.Until(t, "the mirror to be set aside", func() bool {
 		aside, _ := filepath.Glob(filepath.Join(d.standby.gateway.cfg.Streams.Dir, "_notes.*"))
@@ -320,9 +320,9 @@ func TestTheBuffersOfAnEndedTopologyLeaveEveryDisk(t *testing.T) {
 
 	// The former gateway has a buffer that nobody has taken over, and cannot hand it over.
 	labels, _ := filepath.Glob(filepath.Join(former.Dir, d.id, "*", "*", "mirror"))
-	must(t, os.Remove(labels[0]), os.CopyFS(unknown, os.DirFS(filepath.Join(former.Dir, d.id, "0.0"))))
+	testbed.Must(t, os.Remove(labels[0]), os.CopyFS(unknown, os.DirFS(filepath.Join(former.Dir, d.id, "0.0"))))
 	d.eu.StartNimbus(t, nil)
-	must(t, d.eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, d.eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	gone := func(dir string) func() bool {
 		return func() bool {
 			_, err := os.Stat(filepath.Join(dir, d.id))

@@ -27,7 +27,7 @@ import (
 func hasProblem(t *testing.T, nimbus *storm.NimbusClient, kind string, words ...string) bool {
 	t.Helper()
 	overview, err := monitor.GetOverview.Ask(t.Context(), nimbus, monitor.Query{})
-	must(t, err)
+	testbed.Must(t, err)
 	return slices.ContainsFunc(overview.Problems, func(p monitor.Problem) bool {
 		lacks := func(word string) bool { return !strings.Contains(p.What+p.Why+p.Advice, word) }
 		return p.Kind == kind && !slices.ContainsFunc(words, lacks)
@@ -47,18 +47,18 @@ func TestAMissingCertificateIsAProblemUntilItExists(t *testing.T) {
 	eu.start(t, nil)
 	us := startAlone(t, "us")
 	sa := startAlone(t, "sa")
-	must(t, us.join(t, eu.invite(t, time.Hour)), sa.join(t, us.invite(t, time.Hour)))
+	testbed.Must(t, us.join(t, eu.invite(t, time.Hour)), sa.join(t, us.invite(t, time.Hour)))
 	eu.awaitPeers(t, "sa", "us")
 
 	nimbus := eu.Client(t)
 	missing := filepath.Join(t.TempDir(), "missing.crt")
 	entry := map[string]any{"name": "sa", "address": sa.gateway.cfg.ownAddresses()[0], "certificate": missing, "may": []any{"run"}}
 	edited.Store(config.Merge(eu.Conf, config.Conf{config.GustFederationPeers: []any{entry}}))
-	must(t, eu.gateway.directory.Reload())
+	testbed.Must(t, eu.gateway.directory.Reload())
 	nimbustest.Until(t, "the problem", func() bool { return hasProblem(t, nimbus, "peers-invalid", missing, "no connection to sa") })
 	eu.awaitPeers(t, "us") // The introduced key must not be served with the entry's rights.
 
-	must(t, os.WriteFile(missing, []byte(sa.asMember(t, "").Certificate), 0o600))
+	testbed.Must(t, os.WriteFile(missing, []byte(sa.asMember(t, "").Certificate), 0o600))
 	eu.awaitPeers(t, "sa", "us")
 	nimbustest.Until(t, "the end of the problem", func() bool { return !hasProblem(t, nimbus, "peers-invalid") })
 	if !eu.gateway.known.Load().peers["sa"].May(sites.Run) {
@@ -77,19 +77,19 @@ func TestChangesOfPeersLeaveEventsAndAuditEntries(t *testing.T) {
 	asia := startAlone(t, "asia")
 	nimbus := eu.Client(t)
 	unused, err := roster.ParseToken(eu.inviteAs(t, "za"))
-	must(t, err)
+	testbed.Must(t, err)
 	_, err = roster.InvitationsCall().Ask(ctx, nimbus, roster.InvitationsOrder{Withdraw: unused.Text()[:99]})
 	expectError(t, err, "there is no invitation")
 	_, err = roster.InvitationsCall().Ask(ctx, nimbus, roster.InvitationsOrder{Withdraw: unused.ID()})
-	must(t, err)
+	testbed.Must(t, err)
 	invited, err := roster.InviteCall().Ask(ctx, nimbus, roster.InviteOrder{Valid: time.Hour, Name: "us", May: []sites.Grant{sites.Relay}})
-	must(t, err, us.join(t, invited.Token), eu.join(t, asia.invite(t, time.Hour)))
+	testbed.Must(t, err, us.join(t, invited.Token), eu.join(t, asia.invite(t, time.Hour)))
 	nimbustest.Until(t, "the join's event", func() bool { return eu.hasEvent(t, cluster.SiteAccepted, "site us", "may: relay") })
 	eu.accept(t, us)
 	steer := []sites.Grant{sites.Steer}
 	for _, change := range []roster.GrantChange{{Site: "asia"}, {Site: "us", Add: steer, Workers: new(8)}, {Site: "us", Revoke: steer}} {
 		_, err = roster.GrantCall().Ask(ctx, nimbus, change)
-		must(t, err)
+		testbed.Must(t, err)
 	}
 	nimbustest.Until(t, "the grants' events", func() bool {
 		return eu.hasEvent(t, cluster.SiteGrants, "us; grant steer; workers 8") && eu.hasEvent(t, cluster.SiteGrants, "us; revoke steer")
@@ -100,7 +100,7 @@ func TestChangesOfPeersLeaveEventsAndAuditEntries(t *testing.T) {
 	eu.remove(t, "us")
 
 	log, err := os.ReadFile(filepath.Join(dir, "nimbus.log"))
-	must(t, err)
+	testbed.Must(t, err)
 	for operation, subject := range map[string]string{
 		"inviteSite": "us; grant relay", "joinSites": "asia", "withdrawInvitation": unused.ID(), "grantSite": "us; grant steer; workers 8",
 		"acceptSite": "us; certificate " + roster.FingerprintOf(us.asMember(t, "").Certificate), "removeSite": "us",
@@ -122,7 +122,7 @@ func TestASiteThatHasAcceptedAKeyReplacesItOnlyItself(t *testing.T) {
 	asia := startAlone(t, "asia")
 	sa := startAlone(t, "sa")
 	for _, guest := range []*site{us, asia, sa} {
-		must(t, guest.join(t, eu.invite(t, time.Hour)))
+		testbed.Must(t, guest.join(t, eu.invite(t, time.Hour)))
 	}
 	asia.awaitPeers(t, "eu", "sa", "us")
 	sa.awaitPeers(t, "asia", "eu", "us")
@@ -132,12 +132,12 @@ func TestASiteThatHasAcceptedAKeyReplacesItOnlyItself(t *testing.T) {
 	for _, s := range []*site{us, asia, sa} {
 		s.stop()
 	}
-	must(t, os.Remove(us.gateway.cfg.Site.Certificate), os.Remove(us.gateway.cfg.Site.Key))
-	must(t, sites.NewIdentity(filepath.Dir(us.gateway.cfg.Site.Key), "us"))
+	testbed.Must(t, os.Remove(us.gateway.cfg.Site.Certificate), os.Remove(us.gateway.cfg.Site.Key))
+	testbed.Must(t, sites.NewIdentity(filepath.Dir(us.gateway.cfg.Site.Key), "us"))
 	us.start(t, nil)
 	fingerprint := roster.FingerprintOf(us.asMember(t, "").Certificate)
 	eu.remove(t, "us")
-	must(t, us.join(t, eu.inviteAs(t, "us")))
+	testbed.Must(t, us.join(t, eu.inviteAs(t, "us")))
 	asia.start(t, nil)
 	sa.start(t, nil)
 	sa.awaitPeers(t, "asia", "eu", "us")
@@ -149,7 +149,7 @@ func TestASiteThatHasAcceptedAKeyReplacesItOnlyItself(t *testing.T) {
 	_, err := roster.AcceptCall().Ask(t.Context(), nimbus, roster.AcceptOrder{Site: "us", Fingerprint: fingerprint})
 	expectError(t, err, "gust site rm us and gust site invite --name us")
 	asia.remove(t, "us")
-	must(t, us.join(t, asia.inviteAs(t, "us")))
+	testbed.Must(t, us.join(t, asia.inviteAs(t, "us")))
 	asia.awaitPeers(t, "eu", "sa", "us")
 	nimbustest.Until(t, "the end of the problem", func() bool { return !hasProblem(t, nimbus, "site-away", "site us") })
 }

@@ -27,7 +27,7 @@ func siteConf(t *testing.T, name string) config.Conf {
 	t.Helper()
 	dir := t.TempDir()
 	ports, err := testbed.Ports(2)
-	must(t, err, sites.NewIdentity(dir, name))
+	testbed.Must(t, err, sites.NewIdentity(dir, name))
 	certificate, key := sites.Files(dir, name)
 	return config.Conf{
 		config.GustSiteName: name, config.GustSiteCertificate: certificate, config.GustSiteKey: key,
@@ -53,7 +53,7 @@ func (s *site) invite(t *testing.T, valid time.Duration) string {
 	t.Helper()
 	s.awaitReport(t)
 	invited, err := roster.InviteCall().Ask(t.Context(), s.Client(t), roster.InviteOrder{Valid: valid})
-	must(t, err)
+	testbed.Must(t, err)
 	return invited.Token
 }
 
@@ -63,7 +63,7 @@ func (s *site) inviteAs(t *testing.T, name string) string {
 	nimbustest.Until(t, "a bound roster", func() bool { return s.gateway.reliedOn.Load() != nil })
 	s.awaitReport(t)
 	invited, err := roster.InviteCall().Ask(t.Context(), s.Client(t), roster.InviteOrder{Valid: time.Hour, Name: name})
-	must(t, err)
+	testbed.Must(t, err)
 	return invited.Token
 }
 
@@ -72,7 +72,7 @@ func (s *site) accept(t *testing.T, other *site) {
 	t.Helper()
 	m := other.asMember(t, "")
 	_, err := roster.AcceptCall().Ask(t.Context(), s.Client(t), roster.AcceptOrder{Site: m.Name, Fingerprint: roster.FingerprintOf(m.Certificate)})
-	must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Until(t, "the acceptance", func() bool { return !s.gateway.known.Load().peers[m.Name].Unaccepted })
 }
 
@@ -104,7 +104,7 @@ func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
 	ctx := t.Context()
 	eu, us := startPair(t)
 	asia := startAlone(t, "asia")
-	must(t, asia.join(t, us.invite(t, time.Hour)))
+	testbed.Must(t, asia.join(t, us.invite(t, time.Hour)))
 	eu.awaitPeers(t, "asia", "us")
 	asia.awaitPeers(t, "eu", "us")
 
@@ -124,7 +124,7 @@ func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
 	asia.accept(t, eu)
 	eu.awaitFlowReason(t, "may not run")
 	_, err = roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Add: []sites.Grant{sites.Run}})
-	must(t, err)
+	testbed.Must(t, err)
 	asia.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 	_, err = roster.RemoveCall().Ask(ctx, eu.Client(t), roster.RemoveOrder{Site: "asia"})
 	expectError(t, err, "is a member of the topology words")
@@ -133,7 +133,7 @@ func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
 		expectError(t, err, refusal)
 	}
 	_, err = roster.CoveredCall().Ask(ctx, us.Client(t), roster.RemoveOrder{Site: "asia"})
-	must(t, err)
+	testbed.Must(t, err)
 	if us.members(t)["asia"].Name == "" {
 		t.Fatal("a dry run has removed the site")
 	}
@@ -144,16 +144,16 @@ func TestASiteJoinsIsGrantedWorkAndIsTakenOut(t *testing.T) {
 	asia.start(t, nil)
 	asia.awaitPeers(t, "eu", "us")
 	_, err = roster.GrantCall().Ask(ctx, asia.Client(t), roster.GrantChange{Site: "eu", Revoke: []sites.Grant{sites.Run}})
-	must(t, err)
+	testbed.Must(t, err)
 	asia.awaitStatus(t, id, 0)
 
 	_, err = roster.RemoveCall().Ask(ctx, us.Client(t), roster.RemoveOrder{Site: "asia"})
-	must(t, err)
+	testbed.Must(t, err)
 	us.awaitPeers(t, "eu")
-	must(t, eu.Client(t).KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, eu.Client(t).KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.awaitPeers(t, "us")
 
-	must(t, asia.join(t, us.invite(t, time.Hour)))
+	testbed.Must(t, asia.join(t, us.invite(t, time.Hour)))
 	eu.awaitPeers(t, "asia", "us")
 }
 
@@ -168,7 +168,7 @@ func TestATokenWorksOnceAndOnlyWithItsSite(t *testing.T) {
 	expectError(t, us.join(t, text[:len(text)-9]), "damaged or incomplete")
 	expectError(t, eu.join(t, text), "both sites have the name eu")
 	token, err := roster.ParseToken(text)
-	must(t, err)
+	testbed.Must(t, err)
 	guessed := token
 	misdirected := token
 	guessed.Secret = "guess"
@@ -177,14 +177,14 @@ func TestATokenWorksOnceAndOnlyWithItsSite(t *testing.T) {
 	expectError(t, us.join(t, misdirected.Text()), "does not have the certificate")
 	eu.awaitPeers(t)
 
-	must(t, us.join(t, " "+text[:40]+"\r\n"+text[40:]+"\n"))
+	testbed.Must(t, us.join(t, " "+text[:40]+"\r\n"+text[40:]+"\n"))
 	expectError(t, twin.join(t, text), "has been used")
 	expectError(t, twin.join(t, eu.invite(t, time.Hour)), "already has a peer us with another certificate")
 	eu.awaitPeers(t, "us")
 	twin.awaitPeers(t)
 
 	_, err = roster.RemoveCall().Ask(t.Context(), eu.Client(t), roster.RemoveOrder{Site: "us"})
-	must(t, err, twin.join(t, eu.invite(t, time.Hour)))
+	testbed.Must(t, err, twin.join(t, eu.invite(t, time.Hour)))
 	twin.awaitPeers(t, "eu")
 }
 
@@ -203,7 +203,7 @@ func TestAnInvitationNeedsASiteAndItsGateway(t *testing.T) {
 	expectError(t, invite(), "start gust gateway")
 	s.start(t, nil)
 	s.awaitReport(t)
-	must(t, invite())
+	testbed.Must(t, invite())
 }
 
 func TestAMemberReplacesItsCertificate(t *testing.T) {
@@ -211,14 +211,14 @@ func TestAMemberReplacesItsCertificate(t *testing.T) {
 	t.Parallel()
 	eu := startAlone(t, "eu")
 	us := startAlone(t, "us")
-	must(t, us.join(t, eu.invite(t, time.Hour)))
+	testbed.Must(t, us.join(t, eu.invite(t, time.Hour)))
 	eu.awaitPeers(t, "us")
-	must(t, eu.shareTrades(t, "us"))
+	testbed.Must(t, eu.shareTrades(t, "us"))
 	dir := t.TempDir()
-	must(t, sites.NewIdentity(dir, "us"))
+	testbed.Must(t, sites.NewIdentity(dir, "us"))
 	certificate, key := sites.Files(dir, "us")
 	text, err := os.ReadFile(certificate)
-	must(t, err, os.Rename(certificate, us.gateway.cfg.Site.Certificate), os.Rename(key, us.gateway.cfg.Site.Key))
+	testbed.Must(t, err, os.Rename(certificate, us.gateway.cfg.Site.Certificate), os.Rename(key, us.gateway.cfg.Site.Key))
 	nimbustest.Until(t, "eu trusts the new certificate", func() bool { return eu.gateway.known.Load().identity.Of("us") == string(text) })
 	us.stop()
 	us.start(t, nil)
@@ -238,20 +238,20 @@ func TestAnUnusedTokenIsListedAndWithdrawn(t *testing.T) {
 	forAsia := eu.inviteAs(t, "asia")
 	forUS := eu.inviteAs(t, "us")
 	open, err := ask("")
-	must(t, err)
+	testbed.Must(t, err)
 	if len(open) != 2 || open[0].For != "asia" {
 		t.Fatalf("the invitations are %+v", open)
 	}
 	expectError(t, us.join(t, forAsia), `the token is for site "asia"`)
 	edited, err := roster.ParseToken(forAsia)
-	must(t, err)
+	testbed.Must(t, err)
 	edited.For = ""
 	expectError(t, us.join(t, edited.Text()), "the invitation is for site asia")
 
 	_, err = ask(open[0].ID)
-	must(t, err)
+	testbed.Must(t, err)
 	left, err := ask(open[1].ID)
-	must(t, err)
+	testbed.Must(t, err)
 	if len(left) > 0 {
 		t.Fatalf("the invitations are %+v", left)
 	}
@@ -260,7 +260,7 @@ func TestAnUnusedTokenIsListedAndWithdrawn(t *testing.T) {
 	_, err = ask(open[1].ID)
 	expectError(t, err, "there is no invitation")
 	used, err := roster.ParseToken(eu.inviteAs(t, "us"))
-	must(t, err, us.join(t, used.Text()))
+	testbed.Must(t, err, us.join(t, used.Text()))
 	_, err = ask(used.ID())
 	expectError(t, err, "gust site rm us")
 	if open, err = ask(""); len(open) != 0 {
@@ -274,7 +274,7 @@ func TestARemovedSiteIsToldAndCanReturnOrPart(t *testing.T) {
 	eu := startAlone(t, "eu")
 	us := startAlone(t, "us")
 	for range 2 {
-		must(t, us.join(t, eu.invite(t, time.Hour)))
+		testbed.Must(t, us.join(t, eu.invite(t, time.Hour)))
 		us.awaitPeers(t, "eu")
 		if status := us.gateway.mesh.Status()[0]; status.Rejects {
 			t.Errorf("a peer that is up: %+v", status)
@@ -293,14 +293,14 @@ func TestANewSiteDropsOneThatWasTakenOutBefore(t *testing.T) {
 	us := startAlone(t, "us")
 	gone := startAlone(t, "gone")
 	asia := startAlone(t, "asia")
-	must(t, us.join(t, eu.invite(t, time.Hour)), gone.join(t, eu.invite(t, time.Hour)))
+	testbed.Must(t, us.join(t, eu.invite(t, time.Hour)), gone.join(t, eu.invite(t, time.Hour)))
 	us.awaitPeers(t, "eu", "gone")
 	us.accept(t, gone)
 	_, err := roster.GrantCall().Ask(t.Context(), us.Client(t), roster.GrantChange{Site: "gone", Add: []sites.Grant{sites.Run}})
-	must(t, err)
+	testbed.Must(t, err)
 	eu.remove(t, "gone")
 	// Site us keeps the removed site for its grant, and introduces it after asia has heard of the removal.
-	must(t, asia.join(t, eu.invite(t, time.Hour)))
+	testbed.Must(t, asia.join(t, eu.invite(t, time.Hour)))
 	asia.awaitPeers(t, "eu", "us")
 	asia.accept(t, us)
 	us.awaitPeers(t, "asia", "eu", "gone")
@@ -312,5 +312,5 @@ func TestANewSiteDropsOneThatWasTakenOutBefore(t *testing.T) {
 func (s *site) remove(t *testing.T, name string) {
 	t.Helper()
 	_, err := roster.RemoveCall().Ask(t.Context(), s.Client(t), roster.RemoveOrder{Site: name})
-	must(t, err)
+	testbed.Must(t, err)
 }

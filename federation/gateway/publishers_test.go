@@ -21,7 +21,7 @@ func TestThePublisherOfAStreamKeepsItsPlaceAndItsName(t *testing.T) {
 	f.eu.accept(t, f.asia)
 	f.asia.awaitPeers(t, "eu", "mal", "us")
 	f.asia.accept(t, f.eu)
-	must(t, f.asia.shareTrades(t, "eu"))
+	testbed.Must(t, f.asia.shareTrades(t, "eu"))
 	nimbustest.Until(t, "eu reads", func() bool {
 		subscriber := stream.NewClient(f.eu.Conf).Subscribe("asia/trades", stream.Subscription{})
 		defer subscriber.Close()
@@ -35,8 +35,8 @@ func TestThePublisherOfAStreamKeepsItsPlaceAndItsName(t *testing.T) {
 	f.eu.awaitRefusal(t, func() bool { return f.eu.members(t)["asia"].Name == "" }, "site mal has removed asia", "relies on it")
 
 	_, err := roster.RemoveCall().Ask(t.Context(), f.eu.Client(t), roster.RemoveOrder{Site: "asia"})
-	must(t, err)
+	testbed.Must(t, err)
 	next := startAlone(t, "asia")
 	expectError(t, next.join(t, f.eu.invite(t, time.Hour)), "gust site invite --name asia")
-	must(t, next.join(t, f.eu.inviteAs(t, "asia")))
+	testbed.Must(t, next.join(t, f.eu.inviteAs(t, "asia")))
 }

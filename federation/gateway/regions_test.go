@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
@@ -29,7 +30,7 @@ func TestEachRegionGetsAllTasksAndItsOwnKeys(t *testing.T) {
 	current := map[string]string{"gust.regions": "true"}
 	near := eu.SupervisorOn(t, "e", nimbustest.Host, current, 6700)
 	far := us.SupervisorOn(t, "u", nimbustest.Host, current, 6700)
-	must(t, eu.trySubmit(t, regionalWords+`, "gust.topology.site.conf": {"eu": {"my.zone": "in-eu"}, "us": {"my.zone": "in-us"}}`))
+	testbed.Must(t, eu.trySubmit(t, regionalWords+`, "gust.topology.site.conf": {"eu": {"my.zone": "in-eu"}, "us": {"my.zone": "in-us"}}`))
 	id := ""
 	nimbustest.Until(t, "the record", func() bool {
 		for _, s := range eu.gateway.topologies() {
@@ -40,9 +41,9 @@ func TestEachRegionGetsAllTasksAndItsOwnKeys(t *testing.T) {
 	nimbustest.Until(t, "an acker, a spout and two splitters in eu", func() bool { return near.Executors(id) == 4 })
 	nimbustest.Until(t, "the same and four counters in us", func() bool { return far.Executors(id) == 8 })
 	text, err := us.Client(t).GetTopologyConf(t.Context(), id)
-	must(t, err)
+	testbed.Must(t, err)
 	conf, err := config.ParseJSON([]byte(text))
-	must(t, err)
+	testbed.Must(t, err)
 	if got := conf["my.zone"]; got != "in-us" {
 		t.Errorf("my.zone in us is %v", got)
 	}
@@ -70,10 +71,10 @@ func TestRegionsThatCannotWorkAreRefusedAtTheSubmit(t *testing.T) {
 	eu.stop()
 	report := eu.gateway.report()
 	report.Terms["us"] = multisite.Terms{Run: true}
-	must(t, eu.gateway.siteStore.SetReport(t.Context(), report))
+	testbed.Must(t, eu.gateway.siteStore.SetReport(t.Context(), report))
 	expect(regionalWords, "site us runs gust 0.5.0 or older")
 	report.Protocol = 0
-	must(t, eu.gateway.siteStore.SetReport(t.Context(), report))
+	testbed.Must(t, eu.gateway.siteStore.SetReport(t.Context(), report))
 	expect(regionalWords, "the gateway of site eu runs gust 0.5.0 or older")
 	eu.Supervisor(t, "old", 6700)
 	expect(regionalWords, "the supervisor on "+nimbustest.Host+" runs gust 0.5.0 or older")

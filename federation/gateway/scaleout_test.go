@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/scaleout"
@@ -28,7 +29,7 @@ func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
 			r := multisite.Slide{Topology: id, Component: "split", To: "us", DryRun: true}
 			nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(t.Context(), r) == nil })
 			r.DryRun = false
-			must(t, eu.gateway.requestSlide(t.Context(), r))
+			testbed.Must(t, eu.gateway.requestSlide(t.Context(), r))
 		},
 	} {
 		t.Run(why, func(t *testing.T) {
@@ -42,7 +43,8 @@ func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
 			}, words)
 			r := scaleout.Request{Topology: "words", Component: "count", Copies: 1, By: scaleout.ByRange}
 			changes, err := scaleout.Call().Ask(ctx, home, r)
-			if must(t, err); len(changes) != 1 || changes[0].Route.Copies != 1 {
+			testbed.Must(t, err)
+			if len(changes) != 1 || changes[0].Route.Copies != 1 {
 				t.Fatalf("%+v", changes)
 			}
 			spoil(t, eu, id)

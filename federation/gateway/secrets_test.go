@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/security/workerauth"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -38,18 +39,18 @@ func TestASitePartHasThisSitesUserAndSecrets(t *testing.T) {
 	})
 	ctx, home := t.Context(), eu.Client(t)
 	creds := &storm.Credentials{Creds: map[string]string{"own": "1", "STORM_WORKER_TOKEN_NIMBUS": "of eu"}}
-	must(t, home.SubmitTopologyWithOpts(ctx, "words", nimbustest.Upload(t, home),
+	testbed.Must(t, home.SubmitTopologyWithOpts(ctx, "words", nimbustest.Upload(t, home),
 		`{"gust.topology.sites": {"count": "us"}, "gust.topology.trusted.sites": ["us"], "storm.zookeeper.topology.auth.payload": "of:eu"}`,
 		nimbustest.WordCount(1, 1, 1), &storm.SubmitOptions{InitialStatus: storm.TopologyInitialStatus_ACTIVE, Creds: creds}))
 	summary, err := home.GetTopologySummaryByName(ctx, "eu/words")
-	must(t, err)
+	testbed.Must(t, err)
 	record := us.awaitSitePart(t, summary.ID)
 
 	base, err := us.State.Storm(ctx, summary.ID)
 	stored, err2 := us.State.Credentials(ctx, summary.ID)
 	account, err3 := us.gateway.streamAccount(ctx, summary.ID)
 	atHome, err4 := eu.gateway.streamAccount(ctx, summary.ID)
-	must(t, err, err2, err3, err4)
+	testbed.Must(t, err, err2, err3, err4)
 	if got := fmt.Sprint(base.GetOwner(), " ", record.Owner, " ", account.Site, " ", stored.Creds); got != "partner eu/partner eu map[own:1]" {
 		t.Errorf("the owner, the owner of states, the site for streams and the credentials are %s", got)
 	}
@@ -65,7 +66,7 @@ func TestASitePartHasThisSitesUserAndSecrets(t *testing.T) {
 		return operator.Create(ctx, "private", query.Definition{Schema: query.Schema{{Name: "n", Type: query.Int}}, RetainMB: 1}) == nil
 	})
 	conf, err := us.gateway.storedConf(ctx, summary.ID)
-	must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Until(t, "the site part to log in, and to see no stream", func() bool {
 		streams, err := stream.NewClient(conf).List(ctx, "")
 		return err == nil && len(streams) == 0
@@ -75,7 +76,7 @@ func TestASitePartHasThisSitesUserAndSecrets(t *testing.T) {
 		guard, err := workerauth.New(config.Merge(tls, config.Conf{
 			config.StormMessagingNettyAuthentication: true, config.StormZookeeperTopologyAuthPayload: secret, config.TopologyName: "words",
 		}))
-		must(t, err)
+		testbed.Must(t, err)
 		raw, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprint(nimbustest.Host, ":", record.Ports["eu"]))
 		if err != nil {
 			return err
@@ -105,7 +106,7 @@ func TestAPeersUserIsReservedAndFindsItsState(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(err), "reserves for the topologies of site eu") {
 		t.Errorf("a local topology of the peer's user: %v", err)
 	}
-	must(t, statestore.New(us.State).SetInventory(ctx, "m", statestore.Inventory{Components: []statestore.StateComponent{
+	testbed.Must(t, statestore.New(us.State).SetInventory(ctx, "m", statestore.Inventory{Components: []statestore.StateComponent{
 		{Topology: "words", Owner: "eu/storm", Component: "count", Tasks: 4, Here: []int32{0}, Opened: time.Now().UnixMilli()},
 	}}))
 	eu.submit(t, 1)

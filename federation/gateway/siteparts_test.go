@@ -35,16 +35,17 @@ func putBlob(t *testing.T, c *storm.NimbusClient, key, content string) {
 		session, err = c.BeginCreateBlob(t.Context(), key, &storm.SettableBlobMeta{})
 	}
 	for chunk := range slices.Chunk([]byte(content), fileChunk) {
-		must(t, err, c.UploadBlobChunk(t.Context(), session, chunk))
+		testbed.Must(t, err, c.UploadBlobChunk(t.Context(), session, chunk))
 	}
-	must(t, err, c.FinishBlobUpload(t.Context(), session))
+	testbed.Must(t, err, c.FinishBlobUpload(t.Context(), session))
 }
 
 func download(ctx context.Context, t *testing.T, c *storm.NimbusClient, session string) (content []byte) {
 	t.Helper()
 	for {
 		chunk, err := c.DownloadBlobChunk(ctx, session)
-		if must(t, err); len(chunk) == 0 {
+		testbed.Must(t, err)
+		if len(chunk) == 0 {
 			return content
 		}
 		content = append(content, chunk...)
@@ -54,7 +55,7 @@ func download(ctx context.Context, t *testing.T, c *storm.NimbusClient, session 
 func getBlob(t *testing.T, c *storm.NimbusClient, key string) string {
 	t.Helper()
 	begun, err := c.BeginBlobDownload(t.Context(), key)
-	must(t, err)
+	testbed.Must(t, err)
 	return string(download(t.Context(), t, c, begun.Session))
 }
 
@@ -87,7 +88,7 @@ func TestBlobsAndDependenciesAreShippedUnderKeysOfTheirOwn(t *testing.T) {
 	code, model := storm.NewStormTopology(), id+".shipped.model"
 	text, err := member.GetTopologyConf(ctx, id)
 	conf, err2 := config.ParseJSON([]byte(text))
-	must(t, err, err2, cluster.Decode(ctx, []byte(getBlob(t, member, id+"-stormcode.ser")), code))
+	testbed.Must(t, err, err2, cluster.Decode(ctx, []byte(getBlob(t, member, id+"-stormcode.ser")), code))
 	got := fmt.Sprint(conf[config.TopologyBlobstoreMap], []string{getBlob(t, member, model), getBlob(t, member, code.DependencyArtifacts[0]), getBlob(t, member, code.DependencyJars[0])})
 	if want := "map[" + model + ":map[localname:model workerRestart:true]] [of eu a ]"; got != want {
 		t.Errorf("have %s, want %s", got, want)
@@ -99,7 +100,7 @@ func TestBlobsAndDependenciesAreShippedUnderKeysOfTheirOwn(t *testing.T) {
 	nimbustest.Until(t, "the update", func() bool { return getBlob(t, member, model) == "newer" })
 	us.awaitEmptyInbox(t)
 
-	must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	nimbustest.Until(t, "us has its own blobs, and no others", func() bool {
 		list, err := member.ListBlobs(ctx, "")
 		return err == nil && slices.Equal(list.Keys, []string{"model", "my.shipped.model"}) && getBlob(t, member, "model") == "of us"
@@ -118,14 +119,15 @@ func TestCredentialsGoOnlyToTrustedSites(t *testing.T) {
 		if err := submit(""); !strings.Contains(fmt.Sprint(err), config.GustTopologyTrustedSites) {
 			t.Errorf("without a word on them: %v", err)
 		}
-		must(t, submit(`, "gust.topology.trusted.sites": `+trusted))
+		testbed.Must(t, submit(`, "gust.topology.trusted.sites": `+trusted))
 		summary, err := home.GetTopologySummaryByName(ctx, "eu/words")
-		must(t, err)
+		testbed.Must(t, err)
 		us.awaitSitePart(t, summary.ID)
-		must(t, home.UploadNewCredentials(ctx, "eu/words", &storm.Credentials{Creds: map[string]string{"second": "2"}}))
+		testbed.Must(t, home.UploadNewCredentials(ctx, "eu/words", &storm.Credentials{Creds: map[string]string{"second": "2"}}))
 		nimbustest.Until(t, "the renewal", func() bool { return us.awaitSitePart(t, summary.ID).Revision == 1 })
 		creds, err := us.State.Credentials(ctx, summary.ID)
-		if must(t, err); creds == nil {
+		testbed.Must(t, err)
+		if creds == nil {
 			creds = &storm.Credentials{}
 		}
 		if fmt.Sprint(creds.Creds) != want {
@@ -144,21 +146,21 @@ func TestAHomeThatLiesAboutItsSitePart(t *testing.T) {
 	ofEU, err := sitestore.New(eu.State).GatewayProof(ctx)
 	ofUS, err2 := sitestore.New(us.State).GatewayProof(ctx)
 	parcel, err3 := multisite.SitePartCall().Ask(ctx, eu.Client(t), multisite.Proved[multisite.Addressee]{Proof: ofEU, Request: multisite.Addressee{ID: id, Site: "us"}})
-	must(t, err, err2, err3)
+	testbed.Must(t, err, err2, err3)
 	honest := download(ctx, t, eu.Client(t), parcel.Session)
 	upload := func(content []byte) string {
 		location, err := member.BeginFileUpload(ctx)
 		for chunk := range slices.Chunk(content, fileChunk) {
-			must(t, err, member.UploadChunk(ctx, location, chunk))
+			testbed.Must(t, err, member.UploadChunk(ctx, location, chunk))
 		}
-		must(t, member.FinishFileUpload(ctx, location))
+		testbed.Must(t, member.FinishFileUpload(ctx, location))
 		return location
 	}
 	code := upload([]byte(getBlob(t, eu.Client(t), parcel.Keys[multisite.CodeFile])))
 	names := func(blobs string, files int) func(*multisite.SitePart) {
 		return func(s *multisite.SitePart) {
 			var conf map[string]json.RawMessage
-			must(t, json.Unmarshal(s.Conf, &conf))
+			testbed.Must(t, json.Unmarshal(s.Conf, &conf))
 			maps.Copy(conf, map[string]json.RawMessage{config.TopologyBlobstoreMap: []byte(blobs)})
 			s.Conf, _ = json.Marshal(conf)
 			s.Files = append(s.Files, make([]multisite.File, files)...)
@@ -176,10 +178,10 @@ func TestAHomeThatLiesAboutItsSitePart(t *testing.T) {
 		"not as announced":                       func(s *multisite.SitePart) { s.Files[multisite.CodeFile].Size++ },
 	} {
 		var part multisite.SitePart
-		must(t, json.Unmarshal(honest, &part))
+		testbed.Must(t, json.Unmarshal(honest, &part))
 		lie(&part)
 		text, err := json.Marshal(part)
-		must(t, err)
+		testbed.Must(t, err)
 		d := multisite.Delivery{Peer: "eu", ID: id, Share: upload(text), Files: map[int]string{multisite.CodeFile: code}}
 		if _, err := multisite.DeliveryCall().Ask(ctx, member, multisite.Proved[multisite.Delivery]{Proof: ofUS, Request: d}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", want, err)
@@ -193,19 +195,19 @@ func TestAMemberListsTheVersionsOfItsHome(t *testing.T) {
 	eu, us := startPairWith(t, func(_ string, conf config.Conf, peer map[string]any) {
 		peer["may"] = []any{"run"}
 		ports, err := testbed.PortRanges(1, 2) // Both versions need one at the switch.
-		must(t, err)
+		testbed.Must(t, err)
 		conf[config.GustGatewayPorts] = []any{int64(ports[0]), int64(ports[0] + 1)}
 	})
 	eu.SupervisorOn(t, "e", nimbustest.Host, map[string]string{"gust.version": "test"}, 6700)
 	us.awaitSitePart(t, eu.submit(t, 1))
 	client := eu.Client(t)
 	code, err := rpc.Encode(t.Context(), nimbustest.WordCount(1, 2, 4))
-	must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Until(t, "the update to be accepted", func() bool {
 		conf := `{"gust.topology.sites": {"count": "us"}, "gust.update.drain.secs": 1, "gust.update.rollback": false}`
 		_, err := update.Call().Ask(t.Context(), client, update.Request{Topology: "words", Jar: nimbustest.Upload(t, client), Conf: conf, Code: code})
 		if !strings.Contains(fmt.Sprint(err), "unreachable") { // The gateway may not have reported the member yet.
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		return err == nil
 	})

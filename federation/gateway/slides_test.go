@@ -42,12 +42,12 @@ func (s *site) openState(t *testing.T, id, component string) {
 	machine := s.Supervisor(t, "m", 6700)
 	nimbustest.Until(t, "executors", func() bool { return machine.Executors(id) > 0 })
 	text, err := s.Client(t).GetTopologyConf(t.Context(), id)
-	must(t, err)
+	testbed.Must(t, err)
 	conf, err := config.ParseJSON([]byte(text))
 	name := stateapi.Name{Topology: "words", Owner: conf.String(config.TopologySubmitterUser, ""), Component: component}
-	must(t, err)
+	testbed.Must(t, err)
 	c, _ := s.awaitSitePart(t, id).Plan.Component(strings.Split(component, "/")[0])
-	must(t, statestore.New(s.State).SetHost(t.Context(), "m", statestore.Host{Addr: "m:1"}),
+	testbed.Must(t, statestore.New(s.State).SetHost(t.Context(), "m", statestore.Host{Addr: "m:1"}),
 		statestore.New(s.State).SendReport(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: int32(c.Tasks()), Shards: 1}, From: "m", Wanted: true}))
 }
 
@@ -61,7 +61,7 @@ func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
 		return len(keyed["eu"]) > 0 && len(keyed["us"]) > 0
 	})
 	before := eu.awaitSitePart(t, id).Plan.Placement.Sites
-	must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "count", To: "eu"}))
+	testbed.Must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "count", To: "eu"}))
 	nimbustest.Until(t, "us to list a state that no supervisor sends", func() bool { return len(eu.gateway.reachableViews()["us"].Keeping[id].Leaving) == 1 })
 	us.stop()
 	nimbustest.Until(t, "the slide to be given up", func() bool { return eu.awaitSitePart(t, id).Plan.Placement.Bringing == nil })
@@ -73,7 +73,7 @@ func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
 	eu.StartNimbus(t, nil)
 	eu.start(t, nil)
 	eu.requireRefusal(t, multisite.Slide{From: "us", To: "eu"}, "site eu has no complete replica")
-	must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "split", To: "eu"})) // split has no state in us
+	testbed.Must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "split", To: "eu"})) // split has no state in us
 }
 
 func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
@@ -83,7 +83,7 @@ func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
 	words.Bolts["count"].BoltObject = &storm.ComponentObject{SerializedJava: []byte("org.apache.storm.topology.StatefulBoltExecutor")}
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, words)
 	us.openState(t, id, "count")
-	must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "count", To: "eu"}))
+	testbed.Must(t, eu.gateway.requestSlide(t.Context(), multisite.Slide{Topology: id, Component: "count", To: "eu"}))
 	if at := eu.awaitSitePart(t, id).Plan.Placement; at.Bringing == nil {
 		t.Errorf("its state is not copied: %+v", at)
 	}
@@ -104,7 +104,7 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	slid := us.awaitSitePart(t, id).Plan.Placement
 	c, _ := us.awaitSitePart(t, id).Plan.Component("count")
 	slid.Number, slid.Sites["count"], slid.Came = 1, []string{"eu"}, map[int32]multisite.Arrival{c.First: {Version: "0.1"}}
-	must(t, us.adoptPlacement(t, id, slid))
+	testbed.Must(t, us.adoptPlacement(t, id, slid))
 	left := func(site string) {
 		nimbustest.Until(t, "a state that has left for "+site, func() bool {
 			records, _, err := statestore.New(us.State).Records(ctx)
@@ -113,7 +113,7 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	}
 	left("eu")
 	kill := func(id string) {
-		must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
+		testbed.Must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
 		for _, c := range []*storm.NimbusClient{home, us.Client(t)} {
 			nimbustest.Until(t, "the end of "+id, func() bool {
 				free, err := c.IsTopologyNameAllowed(ctx, "words")
@@ -136,17 +136,17 @@ func TestASitePartFindsOnlyTheStatesOfItsHome(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, "run")
 	own, err := us.State.Storm(t.Context(), nimbustest.Submit(t, us.Client(t), "own", nil, nimbustest.WordCount(1, 1, 1)))
-	must(t, err)
+	testbed.Must(t, err)
 	user := own.GetOwner()
 	var report statestore.Inventory
 	for owner, name := range map[string]string{user: "words", "asia/" + user: "words", "eu/" + user: "other"} {
 		report.Components = append(report.Components,
 			statestore.StateComponent{Topology: name, Owner: owner, Component: "count", Tasks: 9, Here: []int32{0}, Opened: time.Now().UnixMilli()})
 	}
-	must(t, statestore.New(us.State).SetInventory(t.Context(), "m", report))
+	testbed.Must(t, statestore.New(us.State).SetInventory(t.Context(), "m", report))
 	id := nimbustest.Submit(t, eu.Client(t), "other", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
 	eu.awaitFlowReason(t, "has keyed state of 9 tasks")
-	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "other", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "other", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.awaitStatus(t, id, 0) // the topology holds the gateway's only port until it ends
 
 	id = nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
@@ -167,7 +167,7 @@ func (s *site) awaitSitePart(t *testing.T, id string) *multisite.Record {
 		return err == nil
 	})
 	record, err := sitestore.New(s.State).Topology(t.Context(), id)
-	must(t, err)
+	testbed.Must(t, err)
 	return record
 }
 
@@ -198,12 +198,12 @@ func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
 	}, words)
 	r := multisite.Slide{Component: "count", To: "us"}
 	forced, err := us.awaitSitePart(t, id).Slide("eu", r)
-	must(t, err)
+	testbed.Must(t, err)
 	eu.requireRefusal(t, r, "which grants it 1")
 	if err := us.adoptPlacement(t, id, forced); !strings.Contains(fmt.Sprint(err), "which grants it 1") {
 		t.Errorf("a home that does not care: %v", err)
 	}
-	must(t, us.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	testbed.Must(t, us.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.requireRefusal(t, multisite.Slide{Component: "spout", To: "us"}, killedThere)
 }
 
@@ -219,7 +219,7 @@ func TestInventedMembersTakeOnePort(t *testing.T) {
 			p.Members = append(p.Members, fmt.Sprintf("x%d%d", round, i))
 		}
 		p.Number++
-		must(t, us.adoptPlacement(t, id, p))
+		testbed.Must(t, us.adoptPlacement(t, id, p))
 	}
 	ports := us.awaitSitePart(t, id).Ports
 	if taken := slices.Compact(slices.Sorted(maps.Values(ports))); len(ports) != 21 || len(taken) != 2 || taken[0] == 0 {

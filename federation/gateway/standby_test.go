@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/extension"
 )
@@ -74,7 +75,7 @@ func publish(t *testing.T, c *stream.Client, n int) {
 	})
 	defer p.Close()
 	_, err := p.Add(n)
-	must(t, err, p.Flush(t.Context()))
+	testbed.Must(t, err, p.Flush(t.Context()))
 }
 
 // withNotes returns two sites. The only gateway of eu is stopped, and has the stream "notes" with one row, which us may read.
@@ -83,7 +84,7 @@ func withNotes(t *testing.T) (eu, us *site, client *stream.Client) {
 	eu, us = startPair(t, "run")
 	client = stream.NewClient(eu.Conf)
 	nimbustest.Until(t, "the stream", func() bool { return client.Create(t.Context(), "notes", notes()) == nil })
-	must(t, client.Grant(t.Context(), "notes", query.Grant{Site: "us", Fields: []string{"n"}}))
+	testbed.Must(t, client.Grant(t.Context(), "notes", query.Grant{Site: "us", Fields: []string{"n"}}))
 	publish(t, client, 1)
 	eu.stop()
 	return eu, us, client
@@ -97,12 +98,12 @@ func (s *site) failOver(t *testing.T) (first *Gateway, second *site) {
 	first = a.awaitRole(t, roleActive)
 	nimbustest.Until(t, "the standby, and the record of the stream", func() bool {
 		var recorded struct{ Streams map[string]any }
-		must(t, first.siteStore.StreamLedger(sitestore.GatewayID{}).Read(t.Context(), &recorded))
+		testbed.Must(t, first.siteStore.StreamLedger(sitestore.GatewayID{}).Read(t.Context(), &recorded))
 		return first.gatewayStatus()[1].Role == roleStandby && len(recorded.Streams) == 1
 	})
 	second.stop()
 	a.stop()
-	must(t, os.RemoveAll(second.gateway.cfg.Streams.Dir))
+	testbed.Must(t, os.RemoveAll(second.gateway.cfg.Streams.Dir))
 	second = s.startOn(t, hostB)
 	second.awaitRole(t, roleActive)
 	s.awaitEvent(t, "has replaced the one on "+hostA)
@@ -195,10 +196,10 @@ func TestASiteThatElectsRefusesOtherGatewaysAndCallers(t *testing.T) {
 	a := eu.startOn(t, hostA)
 	a.awaitRole(t, roleActive)
 	active, err := sitestore.New(eu.State).ActiveGateway(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	for i := range 3 * maxUnauthenticated {
 		conn, err := net.Dial("tcp", fmt.Sprint(hostA, ":", active.Port))
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		_, _ = io.WriteString(conn, strings.Repeat("\x7f\xff", i%3*20))
 	}
@@ -229,7 +230,7 @@ func TestOnlyOneGatewayWinsAnElection(t *testing.T) {
 	ctx, store := t.Context(), sitestore.New(nimbustest.Start(t, nimbustest.Options{Quiet: true}).State)
 	for term := uint64(1); term <= 2; term++ {
 		previous, err := store.ActiveGateway(ctx)
-		must(t, err, store.BeginTerm(ctx, previous, sitestore.ActiveGateway{Term: term}, term > 1), store.During(term).SetReplicaStorePort(ctx, int(term)))
+		testbed.Must(t, err, store.BeginTerm(ctx, previous, sitestore.ActiveGateway{Term: term}, term > 1), store.During(term).SetReplicaStorePort(ctx, int(term)))
 		if store.BeginTerm(ctx, previous, sitestore.ActiveGateway{Term: 9}, false) == nil {
 			t.Errorf("a second gateway has won the election of term %d", term)
 		}
@@ -264,11 +265,12 @@ func TestADamagedDiskFileIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
 	first, err := openDisk(dir)
 	again, err2 := openDisk(dir)
-	if must(t, err, err2); first.ID == "" || again != first {
+	testbed.Must(t, err, err2)
+	if first.ID == "" || again != first {
 		t.Errorf("%+v, then %+v", first, again)
 	}
 	for _, text := range []string{"", `{"version":1,"id":"A`, `{"version":2,"id":"A"}`, `{"version":1}`} {
-		must(t, os.WriteFile(filepath.Join(dir, diskFile), []byte(text), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, diskFile), []byte(text), 0o600))
 		if _, err := openDisk(dir); !strings.Contains(fmt.Sprint(err), diskFile) {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -284,7 +286,7 @@ func TestASlideOutlastsTheNimbusOfAMember(t *testing.T) {
 	us.StopNimbus()
 	r := multisite.Slide{Topology: id, Component: "count", Tasks: 1, To: "eu", Request: "once"}
 	slid, err := multisite.SlideCall().Ask(t.Context(), eu.Client(t), r)
-	must(t, err)
+	testbed.Must(t, err)
 
 	// The member has seen the announcement and failed to store it, and must not report that as a refusal.
 	var refused string
@@ -300,7 +302,8 @@ func TestASlideOutlastsTheNimbusOfAMember(t *testing.T) {
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	again, err := multisite.SlideCall().Ask(t.Context(), eu.Client(t), r)
-	if must(t, err); again.Placement.Version() != slid.Placement.Version() {
+	testbed.Must(t, err)
+	if again.Placement.Version() != slid.Placement.Version() {
 		t.Errorf("a repeated request leads to placement %s after %s", again.Placement.Version(), slid.Placement.Version())
 	}
 }

@@ -38,9 +38,9 @@ func wordsInBoth(t *testing.T) (eu, us *site, id string) {
 func (s *site) page(t *testing.T, id string) *storm.TopologyPageInfo {
 	t.Helper()
 	nimbus, err := leader.Dial(t.Context(), leader.Config{Seeds: []string{s.Addr()}})
-	must(t, err)
+	testbed.Must(t, err)
 	page, err := nimbus.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
-	must(t, err, nimbus.Close())
+	testbed.Must(t, err, nimbus.Close())
 	return page
 }
 
@@ -56,7 +56,7 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 	ctx := t.Context()
 	eu.ReportStats(t, id, 1)
 	us.ReportStats(t, id, 100)
-	must(t, us.State.AddError(ctx, id, "count", &storm.ErrorInfo{Error: "far away", ErrorTimeSecs: 7, Host: new("h"), Port: new(int32(6710))}, 10))
+	testbed.Must(t, us.State.AddError(ctx, id, "count", &storm.ErrorInfo{Error: "far away", ErrorTimeSecs: 7, Host: new("h"), Port: new(int32(6710))}, 10))
 	for _, s := range []*site{eu, us} {
 		s.awaitEmitted(t, id, 2*1+5*100)
 		nimbustest.Until(t, "the error", func() bool { return s.page(t, id).IDToBoltAggStats["count"].GetLastError() != nil })
@@ -70,23 +70,27 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 		t.Errorf("worker in us: %v", last)
 	}
 	count, err := eu.Client(t).GetComponentPageInfo(ctx, id, "count", "600", false)
-	if must(t, err); len(count.ExecStats) != 4 || len(count.GsidToInputStats) != 1 || len(count.Errors) != 1 || count.Errors[0].Error != "far away" {
+	testbed.Must(t, err)
+	if len(count.ExecStats) != 4 || len(count.GsidToInputStats) != 1 {
+		t.Errorf("counters: %v", count)
+	}
+	if len(count.Errors) != 1 || count.Errors[0].Error != "far away" {
 		t.Errorf("counters: %v", count)
 	}
 
 	// Unchanged statistics are confirmed, but neither sent nor stored again.
 	stored, version, err := sitestore.New(eu.State).StatsSince(ctx, id, "us", 0)
-	must(t, err)
+	testbed.Must(t, err)
 	now := time.Now().UnixMilli()
 	nimbustest.Until(t, "a later answer from us", func() bool { return eu.gateway.stats.freshnessOf("us", id).Time > now })
 	if _, later, err := sitestore.New(eu.State).StatsSince(ctx, id, "us", 0); later != version || err != nil {
 		t.Errorf("stored again: %v", err)
 	}
-	must(t, us.State.RemoveWorkerBeat(ctx, id, "u", 6711))
+	testbed.Must(t, us.State.RemoveWorkerBeat(ctx, id, "u", 6711))
 	var answer multisite.Stats
 	nimbustest.Until(t, "another version", func() bool {
 		stream, err := eu.gateway.mesh.Open(ctx, "us", statsKind, stored.Question(id), &answer)
-		must(t, err)
+		testbed.Must(t, err)
 		stream.End()
 		return answer.Version != stored.Version
 	})
@@ -119,7 +123,7 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	s := eu.gateway.sharedWith("us")[0]
 	counters, err := s.Plan.Component("count")
 	spout, err2 := s.Plan.Component("spout")
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	wild := statstest.Steady(false, math.MaxInt64, math.NaN())
 	wild.Emitted["600"]["undeclared"] = 5
 	beat, err := cluster.Encode(ctx, &storm.ClusterWorkerHeartbeat{UptimeSecs: -1, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{
@@ -127,10 +131,10 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 		{TaskStart: spout.First, TaskEnd: spout.First}: statstest.Steady(true, 1000, 1),
 	}})
 	bomb, err2 := cluster.Pack(make([]byte, 65<<20))
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	one := func(task int32) [2]int32 { return [2]int32{task, task} }
 	eu.stop() // so that only the following is stored, without any gateway having validated it
-	must(t, sitestore.New(eu.State).SetStats(ctx, id, "us", multisite.Stats{
+	testbed.Must(t, sitestore.New(eu.State).SetStats(ctx, id, "us", multisite.Stats{
 		Workers: []multisite.SiteWorker{
 			{Host: "evil/<script>", Beat: beat, CPU: -5, Executors: [][2]int32{
 				one(counters.First), one(counters.First), one(counters.Last), one(spout.First), one(0), one(9999), {math.MinInt32, math.MaxInt32},
@@ -153,7 +157,8 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 		t.Errorf("worker: %v", w)
 	}
 	streams, err := eu.Client(t).GetComponentPageInfo(ctx, id, "count", "600", false)
-	if must(t, err); len(streams.SidToOutputStats) != 1 {
+	testbed.Must(t, err)
+	if len(streams.SidToOutputStats) != 1 {
 		t.Errorf("streams: %v", streams.SidToOutputStats)
 	}
 }
@@ -175,21 +180,22 @@ type restPage struct {
 func (s *site) startUI(t *testing.T, id string) func(what string, wanted func(restPage) bool) restPage {
 	t.Helper()
 	cfg, err := ui.ConfigFrom(s.Conf)
-	must(t, err)
+	testbed.Must(t, err)
 	cfg.HTTP.Port, cfg.HTTP.Timeout = 0, nimbustest.Limit
 	deps := ui.Deps{Nimbus: leader.Config{Seeds: []string{s.Addr()}}, Cluster: s.State, Log: s.Log}
 	deps.Listeners, err = cfg.HTTP.Listen(t.Context(), nimbustest.Host)
-	must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Background(t, "ui", ui.New(cfg, deps).Run)
 	return func(what string, wanted func(restPage) bool) (page restPage) {
 		nimbustest.Until(t, what, func() bool {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprint("http://", deps.Listeners.Plain.Addr(), "/api/v1/topology/", id), http.NoBody)
-			must(t, err)
+			testbed.Must(t, err)
 			r.Close = true
 			answer, err := http.DefaultClient.Do(r)
-			must(t, err)
+			testbed.Must(t, err)
 			page = restPage{}
-			if must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close()); page.SitesError != "" {
+			testbed.Must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close())
+			if page.SitesError != "" {
 				t.Log(page.SitesError) // a page does not wait long for the cluster state
 				return false
 			}

@@ -37,7 +37,7 @@ func startFourSites(t *testing.T, standby string) fourSites {
 	conf[config.GustAuditEnabled] = true
 	conf[config.GustAuditDir] = t.TempDir()
 	f := fourSites{eu: startWith(t, conf), us: startAlone(t, "us"), asia: startAlone(t, "asia"), mal: startAlone(t, "mal")}
-	must(t, f.us.join(t, f.eu.invite(t, time.Hour)), f.mal.join(t, f.eu.invite(t, time.Hour)), f.asia.join(t, f.mal.invite(t, time.Hour)))
+	testbed.Must(t, f.us.join(t, f.eu.invite(t, time.Hour)), f.mal.join(t, f.eu.invite(t, time.Hour)), f.asia.join(t, f.mal.invite(t, time.Hour)))
 	f.eu.awaitPeers(t, "asia", "mal", "us")
 	f.us.awaitPeers(t, "asia", "eu", "mal")
 	return f
@@ -55,14 +55,14 @@ func (s *site) asMember(t *testing.T, inviter string) roster.Member {
 	t.Helper()
 	cfg := s.gateway.cfg
 	text, err := os.ReadFile(cfg.Site.Certificate)
-	must(t, err)
+	testbed.Must(t, err)
 	return roster.Member{Name: cfg.Site.Name, Addresses: cfg.ownAddresses(), Certificate: string(text), Inviter: inviter, Joined: time.Now().UnixMilli()}
 }
 
 // forge puts members into a site's roster, which its gateway then introduces.
 func (s *site) forge(t *testing.T, members ...roster.Member) {
 	t.Helper()
-	must(t, roster.Update(t.Context(), s.State.Nodes(), func(r *roster.Roster) error {
+	testbed.Must(t, roster.Update(t.Context(), s.State.Nodes(), func(r *roster.Roster) error {
 		if r.Members == nil {
 			r.Members = map[string]roster.Member{}
 		}
@@ -88,14 +88,14 @@ func (f fourSites) impostor(t *testing.T, name string) *site {
 func (s *site) members(t *testing.T) map[string]roster.Member {
 	t.Helper()
 	r, err := roster.Read(t.Context(), s.State.Nodes())
-	must(t, err)
+	testbed.Must(t, err)
 	return r.Members
 }
 
 func (s *site) hasEvent(t *testing.T, kind cluster.EventKind, words ...string) bool {
 	t.Helper()
 	events, err := s.State.Events(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	return slices.ContainsFunc(events, func(e cluster.Event) bool {
 		return e.Kind == kind && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(e.Why, word) })
 	})
@@ -113,7 +113,7 @@ func (s *site) awaitRefusal(t *testing.T, succeeded func() bool, words ...string
 func (s *site) expectAudited(t *testing.T, user string, kind cluster.EventKind, subject string) {
 	t.Helper()
 	log, err := os.ReadFile(filepath.Join(s.Conf.String(config.GustAuditDir, ""), "gateway.log"))
-	must(t, err)
+	testbed.Must(t, err)
 	if !strings.Contains(string(log), fmt.Sprintf(`"user":%q,"operation":%q,"subject":%q`, user, kind, subject)) {
 		t.Errorf("the audit log is %s", log)
 	}
@@ -143,7 +143,7 @@ func TestAnIntroducerCannotTakeOverTheReaderOfAStream(t *testing.T) {
 	f.eu.accept(t, f.asia)
 	f.asia.awaitPeers(t, "eu", "mal", "us")
 	f.asia.accept(t, f.eu)
-	must(t, f.eu.shareTrades(t, "asia"))
+	testbed.Must(t, f.eu.shareTrades(t, "asia"))
 	nimbustest.Until(t, "asia reads", func() bool { return f.asia.readsTrades(t) })
 
 	impostor := f.impostor(t, "asia")
@@ -159,7 +159,7 @@ func TestAnIntroducerCannotOfferAStreamUnderAnothersName(t *testing.T) {
 	t.Parallel()
 	f := startFourSites(t, "")
 	impostor := f.impostor(t, "asia")
-	must(t, impostor.shareTrades(t, "eu"))
+	testbed.Must(t, impostor.shareTrades(t, "eu"))
 	f.mal.forge(t, impostor.asMember(t, "mal"))
 	nimbustest.Until(t, "the new certificate", func() bool { return f.eu.hasEvent(t, cluster.SiteCertificate, "site mal", "asia") })
 	f.eu.expectAudited(t, "mal", cluster.SiteCertificate, "asia")
@@ -175,12 +175,12 @@ func TestTheNextHolderOfANameGetsNoGrantOfAStream(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
 	f := startFourSites(t, "")
-	must(t, f.eu.shareTrades(t, "us"))
+	testbed.Must(t, f.eu.shareTrades(t, "us"))
 	nimbustest.Until(t, "us reads", func() bool { return f.us.readsTrades(t) })
 	f.eu.remove(t, "us")
 
 	next := startAlone(t, "us")
-	must(t, next.join(t, f.eu.inviteAs(t, "us")))
+	testbed.Must(t, next.join(t, f.eu.inviteAs(t, "us")))
 	nimbustest.Until(t, "an answer of eu", func() bool {
 		_, err := stream.NewClient(next.Conf).List(t.Context(), "eu")
 		return err == nil
@@ -214,9 +214,9 @@ func TestAPeerCannotIntroduceTheStandby(t *testing.T) {
 
 	// The real standby displaces it with an invitation for its name.
 	spare := startAlone(t, "spare")
-	must(t, spare.join(t, f.eu.inviteAs(t, "spare")))
+	testbed.Must(t, spare.join(t, f.eu.inviteAs(t, "spare")))
 	_, err := roster.GrantCall().Ask(t.Context(), spare.Client(t), roster.GrantChange{Site: "eu", Add: []sites.Grant{sites.Run}})
-	must(t, err)
+	testbed.Must(t, err)
 	spare.awaitSitePart(t, id)
 	if base, err := impostor.State.Storm(t.Context(), id); base != nil || err != nil {
 		t.Errorf("the impostor has the topology: %v, %v", base, err)
@@ -239,7 +239,7 @@ func TestTheHolderOfATokenCannotChooseTheStandbysName(t *testing.T) {
 	}
 	spare := startAlone(t, "spare")
 	_, err = roster.JoinCall().Ask(t.Context(), f.eu.Client(t), roster.JoinOrder{Token: spare.invite(t, time.Hour), Name: "spare"})
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 func TestTheHolderOfATokenCannotChooseAnyNameThatIsReliedOn(t *testing.T) {
@@ -269,7 +269,7 @@ func TestARemovedSiteDoesNotStayUnderAnotherName(t *testing.T) {
 	f.mal.awaitPeers(t, "asia", "eu", "us")
 	f.mal.accept(t, f.us)
 	_, err := roster.GrantCall().Ask(t.Context(), f.us.Client(t), roster.GrantChange{Site: "mal", Add: []sites.Grant{sites.Relay}})
-	must(t, err)
+	testbed.Must(t, err)
 	f.eu.accept(t, f.asia)
 	alias := f.impostor(t, "alias")
 	f.eu.stop() // Site us is to learn of the alias from mal.
@@ -300,7 +300,7 @@ func TestTheDialsOfARemovedSiteLeaveOneEvent(t *testing.T) {
 	t.Parallel()
 	eu := startAlone(t, "eu")
 	us := startAlone(t, "us")
-	must(t, us.join(t, eu.invite(t, time.Hour)))
+	testbed.Must(t, us.join(t, eu.invite(t, time.Hour)))
 	eu.awaitPeers(t, "us")
 	us.awaitPeers(t, "eu")
 	eu.remove(t, "us")
@@ -312,7 +312,7 @@ func TestTheDialsOfARemovedSiteLeaveOneEvent(t *testing.T) {
 	eu.gateway.announce("", roster.Notice{Kind: roster.Refused, Why: "the end of the queue"})
 	nimbustest.Until(t, "all events", func() bool { return eu.hasEvent(t, cluster.SiteRefused, "the end of the queue") })
 	events, err := eu.State.Events(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	events = slices.DeleteFunc(events, func(e cluster.Event) bool { return !strings.Contains(e.Why, refusal) })
 	if len(events) != 1 {
 		t.Errorf("the events are %+v", events)
@@ -333,12 +333,12 @@ func TestOnePeerCannotFillTheRoster(t *testing.T) {
 	f.mal.forge(t, crowd...)
 	f.eu.awaitRefusal(t, func() bool { return len(f.eu.members(t)) > 100 }, "site mal", "too many")
 	late := startAlone(t, "late")
-	must(t, late.join(t, f.us.invite(t, time.Hour)))
+	testbed.Must(t, late.join(t, f.us.invite(t, time.Hour)))
 	nimbustest.Until(t, "a site that us introduces", func() bool { return f.eu.members(t)["late"].Name != "" })
 
 	// Site eu passes the crowd on, and must still be able to introduce its own guests.
 	f.us.awaitRefusal(t, func() bool { return len(f.us.members(t)) > 100 }, "site eu", "too many")
-	must(t, startAlone(t, "later").join(t, f.eu.invite(t, time.Hour)))
+	testbed.Must(t, startAlone(t, "later").join(t, f.eu.invite(t, time.Hour)))
 	nimbustest.Until(t, "a site that eu introduces", func() bool { return f.us.members(t)["later"].Name != "" })
 }
 
@@ -352,7 +352,7 @@ func TestAMemberIsKeptWhileTheTopologiesAreUnread(t *testing.T) {
 	f.eu.stop()
 	const damaged = "/gust-spans/damaged"
 	nodes := f.eu.State.Nodes()
-	must(t, nodes.Multi(&zk.CreateRequest{Path: nodes.Root() + damaged, Data: []byte("x"), Acl: nodes.ACL()}))
+	testbed.Must(t, nodes.Multi(&zk.CreateRequest{Path: nodes.Root() + damaged, Data: []byte("x"), Acl: nodes.ACL()}))
 	core, logs := observer.New(zap.ErrorLevel)
 	f.eu.Log = zap.New(core)
 	accepted := f.eu.members(t)["asia"].Certificate
@@ -365,7 +365,7 @@ func TestAMemberIsKeptWhileTheTopologiesAreUnread(t *testing.T) {
 	if isReplaced() {
 		t.Fatal("the member has been replaced")
 	}
-	must(t, nodes.Multi(&zk.DeleteRequest{Path: nodes.Root() + damaged, Version: -1}))
+	testbed.Must(t, nodes.Multi(&zk.DeleteRequest{Path: nodes.Root() + damaged, Version: -1}))
 	f.eu.awaitRefusal(t, isReplaced, "site mal", "asia", "another certificate")
 }
 

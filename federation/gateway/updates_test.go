@@ -27,7 +27,7 @@ func startForUpdates(t *testing.T) (eu, us *site, machine *nimbustest.Supervisor
 	eu, us = startPairWith(t, func(_ string, conf config.Conf, peer map[string]any) {
 		peer["may"] = []any{"run"}
 		ports, err := testbed.PortRanges(1, 4)
-		must(t, err)
+		testbed.Must(t, err)
 		conf[config.GustGatewayPorts] = []any{int64(ports[0]), int64(ports[0] + 3)}
 	})
 	return eu, us, eu.SupervisorOn(t, "e", nimbustest.Host, map[string]string{"gust.version": "test"}, 6700)
@@ -39,9 +39,9 @@ func jarOf(t *testing.T, size int) string {
 	var jar strings.Builder
 	archive := zip.NewWriter(&jar)
 	file, err := archive.CreateHeader(&zip.FileHeader{Name: "filler", Method: zip.Store})
-	must(t, err)
+	testbed.Must(t, err)
 	_, err = file.Write(make([]byte, size))
-	must(t, err, archive.Close())
+	testbed.Must(t, err, archive.Close())
 	return jar.String()
 }
 
@@ -50,12 +50,12 @@ func (s *site) update(t *testing.T, countSite, jar string) (update.Plan, error) 
 	t.Helper()
 	client := s.Client(t)
 	location, err := client.BeginFileUpload(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	for chunk := range slices.Chunk([]byte(jar), fileChunk) {
-		must(t, client.UploadChunk(t.Context(), location, chunk))
+		testbed.Must(t, client.UploadChunk(t.Context(), location, chunk))
 	}
 	code, err := rpc.Encode(t.Context(), nimbustest.WordCount(1, 2, 4))
-	must(t, err, client.FinishFileUpload(t.Context(), location))
+	testbed.Must(t, err, client.FinishFileUpload(t.Context(), location))
 	conf := fmt.Sprintf(`{"gust.topology.sites": {"count": %q}, "gust.update.drain.secs": 1, "gust.update.rollback": false,
 		"gust.update.healthy.secs": 1, "gust.update.deadline.secs": 1}`, countSite)
 	return update.Call().Ask(t.Context(), client, update.Request{Topology: "words", Jar: location, Conf: conf, Code: code})

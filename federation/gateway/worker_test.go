@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -43,7 +44,7 @@ func (s *site) standIn(t *testing.T, id string) *standIn {
 	w := &standIn{record: *s.awaitSitePart(t, id), acked: map[int64]bool{}}
 	s.StopNimbus()
 	ln, err := net.Listen("tcp", hostA+":0")
-	must(t, err)
+	testbed.Must(t, err)
 	a := storm.NewAssignment()
 	a.NodeHost = map[string]string{"m": hostA}
 	a.ExecutorNodePort = map[storm.ExecutorID]*storm.NodeInfo{}
@@ -55,7 +56,7 @@ func (s *site) standIn(t *testing.T, id string) *standIn {
 		status.Free = append(status.Free, task)
 	}
 	payload, err := kryo.AppendObject(nil, status)
-	must(t, err, s.State.SetAssignment(t.Context(), id, a))
+	testbed.Must(t, err, s.State.SetAssignment(t.Context(), id, a))
 	w.parts.Go(func() {
 		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
 			_, _ = conn.Write(frame.Append(nil, frame.Status, payload))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -35,7 +36,7 @@ func TestAStateKeepsItsEncoderAcrossSites(t *testing.T) {
 		if encoder != fieldstate.KeyValueEncoder {
 			eu.open(t, "count")
 		}
-		must(t, eu.write(t.Context(), eu.openAsJava(t), put("a", "1")))
+		testbed.Must(t, eu.write(t.Context(), eu.openAsJava(t), put("a", "1")))
 		check := func(s *site) (session uint64) {
 			session = s.openAsJava(t)
 			record, err := s.StateWord(t.Context(), definition("count").Name)
@@ -45,7 +46,7 @@ func TestAStateKeepsItsEncoderAcrossSites(t *testing.T) {
 			return session
 		}
 		eu.wipe(t, "us")
-		must(t, eu.write(t.Context(), check(eu), put("b", "2")))
+		testbed.Must(t, eu.write(t.Context(), check(eu), put("b", "2")))
 		takeOver(t, us)
 		check(us)
 	}

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -31,11 +32,11 @@ func TestAMissingIndexDeletesNoReplica(t *testing.T) {
 	eu, us := replicated(t, multisite.Wait)
 	us.stopStore()
 	index := filepath.Join(us.storeDir(), indexFile)
-	must(t, os.Rename(index, index+".away"))
+	testbed.Must(t, os.Rename(index, index+".away"))
 	if err := us.newStore(1 << 28).Run(shortContext(t)); err == nil || !strings.Contains(err.Error(), "is missing") {
 		t.Errorf("without its index, the store ends with %v, want a refusal", err)
 	}
-	must(t, os.Rename(index+".away", index))
+	testbed.Must(t, os.Rename(index+".away", index))
 	eu.change(func() { eu.record.Ended = true })
 	us.startStore(t, 1<<28)
 	us.expectValue(t, "a", "1")
@@ -47,7 +48,7 @@ func TestADamagedReplicaIsTakenFromItsMirror(t *testing.T) {
 	us.stopStore()
 	eu.stopStore()
 	leave()
-	must(t, os.RemoveAll(filepath.Join(us.dir, "a", "store")))
+	testbed.Must(t, os.RemoveAll(filepath.Join(us.dir, "a", "store")))
 	us.elect(t, "a")
 	if holdings := us.remoteStore.Load().Holdings(); len(holdings) != 1 {
 		t.Fatalf("the gateway reports the replicas %+v, want the one on its standby", holdings)
@@ -63,7 +64,7 @@ func TestARestoredLedgerReplacesNoNewerReplica(t *testing.T) {
 	ledger, _ := us.ledger.(*memoryLedger)
 	backup := ledger.text.Load()
 	us.elect(t, "b")
-	must(t, eu.write(t.Context(), session, put("a", "2")))
+	testbed.Must(t, eu.write(t.Context(), session, put("a", "2")))
 	eu.stopStore()
 	us.stopStore()
 	ledger.text.Store(backup)
@@ -72,7 +73,7 @@ func TestARestoredLedgerReplacesNoNewerReplica(t *testing.T) {
 		t.Errorf("%d older replicas were taken over, want none", stored)
 	}
 	_, err := us.remoteStore.Load().Forget(t.Context(), "a")
-	must(t, err)
+	testbed.Must(t, err)
 	us.expectValue(t, "a", "2")
 }
 
@@ -99,7 +100,7 @@ func TestAnOrphanInConflictDoesNotExpire(t *testing.T) {
 	if err := d.checkHistory(&entry{Hello: hello, Of: task}, hello); !errors.Is(err, errHistoryConflict) {
 		t.Fatalf("an unrelated stream gets %v, want a conflict", err)
 	}
-	must(t, d.readIndex())
+	testbed.Must(t, d.readIndex())
 	if d.deletable(d.entries[orphan.Hello.key()], replicaRole{}, Reported{}, time.Now()) {
 		t.Error("the replica may be deleted although nobody has resolved its conflict")
 	}

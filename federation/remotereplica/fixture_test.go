@@ -34,13 +34,6 @@ var often = testbed.Poll{Every: 10 * time.Millisecond}
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // countsTopology returns a topology whose only task, number 1, has keyed state and runs in eu.
 func countsTopology() multisite.Record {
 	return multisite.Record{ID: "counts-1", Home: "eu", Name: "counts", Host: "127.0.0.1", Keyed: map[string][]string{"eu": {"count"}}, Plan: multisite.Plan{
@@ -185,7 +178,7 @@ func (s *site) open(t *testing.T, state string) (session uint64) {
 	often.Until(t, "the state to open", func() bool {
 		opened, err := s.store.Open(t.Context(), definition(state), 0)
 		if session = opened.Session; !errors.Is(err, stateapi.ErrNotReady) {
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		return err == nil
 	})
@@ -206,7 +199,7 @@ func (s *site) write(ctx context.Context, session uint64, batch []byte) error {
 func (s *site) get(t *testing.T, session uint64, key string) string {
 	t.Helper()
 	value, _, err := s.store.Get(t.Context(), session, nil, []byte(key))
-	must(t, err)
+	testbed.Must(t, err)
 	return string(value)
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // memoryLedger stands in for the ledger in the cluster state.
@@ -74,7 +75,7 @@ func (s *site) handOver(t *testing.T, name string) (stored, kept int) {
 		return near, nil
 	})
 	taking.Wait()
-	must(t, err)
+	testbed.Must(t, err)
 	return stored, kept
 }
 
@@ -84,7 +85,7 @@ func replicatedOnA(t *testing.T) (eu, us *site, session uint64) {
 	eu, us = startPair(t, withStandby(multisite.Wait))
 	us.elect(t, "a")
 	session = eu.open(t, "count")
-	must(t, eu.write(t.Context(), session, put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), session, put("a", "1")))
 	return eu, us, session
 }
 
@@ -107,7 +108,7 @@ func TestATaskWaitsForTheReplicaOnAnotherGateway(t *testing.T) {
 	status := us.replicaStatus()
 	us.stopStore()
 	next, err := us.topology().Slide("eu", multisite.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]multisite.Replica{1: status}})
-	must(t, err)
+	testbed.Must(t, err)
 	us.setPlacement(next)
 	us.elect(t, "b")
 	us.expectWait(t, countKey())
@@ -123,7 +124,7 @@ func TestAnOutdatedReplicaIsNeverUsed(t *testing.T) {
 	t.Parallel()
 	eu, us, session := replicatedOnA(t)
 	us.elect(t, "b")
-	must(t, eu.write(t.Context(), session, put("a", "2")))
+	testbed.Must(t, eu.write(t.Context(), session, put("a", "2")))
 	eu.stopStore()
 	us.elect(t, "a")
 	if status := us.replicaStatus(); status.Whole || len(status.States) != 1 {
@@ -142,7 +143,7 @@ func TestAStandbyDeletesOnlyWhatTheActiveGatewayHas(t *testing.T) {
 	t.Parallel()
 	eu, us, session := replicatedOnA(t)
 	us.elect(t, "b")
-	must(t, eu.write(t.Context(), session, put("a", "2")))
+	testbed.Must(t, eu.write(t.Context(), session, put("a", "2")))
 	eu.stopStore()
 	us.elect(t, "c")
 	for _, step := range []struct {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // mirroredOnB returns two sites and a session of a state in eu, whose replica is on the gateway a of us and mirrored on b. leave
@@ -33,7 +34,7 @@ func mirroredOnB(t *testing.T) (eu, us *site, session uint64, standby *Store, le
 	us.elect(t, "a")
 	us.mirrors = nil
 	session = eu.open(t, "count")
-	must(t, eu.write(t.Context(), session, put("before", "1")))
+	testbed.Must(t, eu.write(t.Context(), session, put("before", "1")))
 
 	standby = New(Config{Site: us.name, Dir: filepath.Join(us.dir, "b"), Most: 1 << 28}, us, zap.NewNop())
 	hosts := map[string]mirror.Store{MirrorKind: standby.Mirrors()}
@@ -54,7 +55,7 @@ func mirroredOnB(t *testing.T) (eu, us *site, session uint64, standby *Store, le
 		why, connected := set.Lacks()["b"]
 		return connected && why == ""
 	})
-	must(t, eu.write(t.Context(), session, put("after", "2")))
+	testbed.Must(t, eu.write(t.Context(), session, put("after", "2")))
 	return eu, us, session, standby, leave
 }
 
@@ -65,7 +66,7 @@ func TestAReplicaOutlastsTheDiskOfItsGateway(t *testing.T) {
 		us.stopStore()
 		eu.stopStore()
 		leave()
-		must(t, os.RemoveAll(filepath.Join(us.dir, "a")))
+		testbed.Must(t, os.RemoveAll(filepath.Join(us.dir, "a")))
 		us.elect(t, successor)
 		if successor == "c" {
 			if stored, kept := us.handOver(t, "b"); stored != 1 || kept != 0 {
@@ -84,7 +85,7 @@ func TestAMirrorThatFellBehindIsNeverUsed(t *testing.T) {
 	t.Parallel()
 	eu, us, session, _, leave := mirroredOnB(t)
 	leave()
-	must(t, eu.write(t.Context(), session, put("after", "3")))
+	testbed.Must(t, eu.write(t.Context(), session, put("after", "3")))
 	eu.stopStore()
 	us.elect(t, "b")
 	if counts, _ := us.remoteStore.Load().Elsewhere(); counts["a"] != 1 || us.replicaStatus().Whole {
@@ -102,7 +103,7 @@ func TestTheFormerGatewayDropsWhatItsMirrorHasReplaced(t *testing.T) {
 	eu, us, _, _, leave := mirroredOnB(t)
 	active := us.remoteStore.Load()
 	us.stopStore()
-	must(t, active.writeIndex()) // Its index is now newer than the ledger.
+	testbed.Must(t, active.writeIndex()) // Its index is now newer than the ledger.
 	eu.stopStore()
 	leave()
 	us.elect(t, "b")
@@ -125,7 +126,7 @@ func outdatedMirror(t *testing.T) (eu, us *site) {
 	t.Helper()
 	eu, us, session, _, leave := mirroredOnB(t)
 	leave()
-	must(t, eu.write(t.Context(), session, put("after", "3")))
+	testbed.Must(t, eu.write(t.Context(), session, put("after", "3")))
 	eu.stopStore()
 	us.stopStore()
 	us.ledger = nil
@@ -160,7 +161,7 @@ func TestAMirrorWithoutALedgerWaitsForItsConfirmation(t *testing.T) {
 				us.handOver(t, "a")
 			default:
 				_, err := us.remoteStore.Load().Forget(t.Context(), "a")
-				must(t, err)
+				testbed.Must(t, err)
 			}
 			often.Until(t, "a complete replica", func() bool { return us.replicaStatus().Whole })
 			takeOver(t, us)

@@ -25,7 +25,7 @@ func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 	stop := us.runDoomed(t)
 	session := eu.open(t, "count")
 	often.Until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
-	must(t, eu.write(t.Context(), session, put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), session, put("a", "1")))
 	reported := us.replicaStatus()
 	disk.Cut()
 	stop()
@@ -33,7 +33,7 @@ func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 
 	// The takeover comes first, so that the primary cannot send the state again.
 	next, err := us.topology().Slide("eu", multisite.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]multisite.Replica{1: reported}})
-	must(t, err)
+	testbed.Must(t, err)
 	us.setPlacement(next)
 	us.startStore(t, 1<<28)
 	if got := us.get(t, us.open(t, "count"), "a"); got != "1" {
@@ -47,7 +47,7 @@ func TestAHandedOverReplicaSurvivesPowerLoss(t *testing.T) {
 	disk := testbed.NewPowerDisk(t)
 	eu, us, _ := replicatedOnA(t)
 	eu.stopStore()
-	must(t, os.Symlink(disk.Dir, filepath.Join(us.dir, "b")))
+	testbed.Must(t, os.Symlink(disk.Dir, filepath.Join(us.dir, "b")))
 	us.elect(t, "b")
 	us.stopStore()
 	stop := us.runDoomed(t)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -40,7 +41,7 @@ func wentBack(t *testing.T, found uint64) (eu, us *site) {
 	})
 	us.stopStore()
 	eu.startPrimary(t, replica.Start{At: 2, Found: found}, 50)
-	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "restored")))
+	testbed.Must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "restored")))
 	eu.startPrimary(t, replica.Start{At: 3, Found: 50}, 50)
 	us.startStore(t, 1<<28)
 	return eu, us

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -40,7 +41,7 @@ func prepareSlide(t *testing.T, from, to *site) multisite.Placement {
 func announceSlide(t *testing.T, from, to *site) multisite.Placement {
 	t.Helper()
 	announced, err := from.topology().Slide("eu", multisite.Slide{Component: "count", To: to.name})
-	must(t, err)
+	testbed.Must(t, err)
 	return advanceSlide(t, from, to, announced)
 }
 
@@ -60,7 +61,7 @@ func advanceSlide(t *testing.T, from, to *site, announced multisite.Placement) (
 func takeOver(t *testing.T, us *site) {
 	t.Helper()
 	next, err := us.topology().Slide("eu", multisite.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]multisite.Replica{1: us.replicaStatus()}})
-	must(t, err)
+	testbed.Must(t, err)
 	us.setPlacement(next)
 }
 
@@ -77,7 +78,7 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	eu, us := startPair(t, countsTopology())
 	old, long := eu.open(t, "count"), strings.Repeat("x", 100_000)
 	for i := range 30 {
-		must(t, eu.write(t.Context(), old, put(fmt.Sprint("long", i), long)))
+		testbed.Must(t, eu.write(t.Context(), old, put(fmt.Sprint("long", i), long)))
 	}
 	var answered atomic.Int64
 	ended := make(chan error, 1)
@@ -114,12 +115,12 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	var change stateapi.Batch
 	change.Delete([]byte("1"))
 	change.Put([]byte("2"), []byte("new"))
-	must(t, us.store.Prepare(t.Context(), successor, 18, change.Bytes()))
+	testbed.Must(t, us.store.Prepare(t.Context(), successor, 18, change.Bytes()))
 	if _, err := us.store.Commit(t.Context(), successor, 19); !errors.Is(err, stateapi.ErrUnknownPrepare) {
 		t.Errorf("a commit of another txid: %v", err)
 	}
 	_, err := us.store.Commit(t.Context(), successor, 18)
-	must(t, err)
+	testbed.Must(t, err)
 	if again := us.open(t, "count"); us.get(t, again, "2") != "new" {
 		t.Error("a second opening has brought the replica in again")
 	}
@@ -139,7 +140,7 @@ func TestCommitsWaitForALostTargetOnlyInTheLastStep(t *testing.T) {
 	us.stopStore() // no home abandons the slide in this test
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	must(t, eu.write(ctx, session, put("a", "1")))
+	testbed.Must(t, eu.write(ctx, session, put("a", "1")))
 
 	us.startStore(t, 1<<28)
 	next := advanceSlide(t, eu, us, advanceSlide(t, eu, us, last))
@@ -157,7 +158,7 @@ func TestCommitsWaitForALostTargetOnlyInTheLastStep(t *testing.T) {
 func TestAStateGoesOnFromASiteThatNeverOpenedIt(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, countsTopology())
-	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	us.setPlacement(prepareSlide(t, eu, us))
 	eu.setPlacement(prepareSlide(t, us, eu))
 	if eu.get(t, eu.open(t, "count"), "a") != "1" {
@@ -168,7 +169,7 @@ func TestAStateGoesOnFromASiteThatNeverOpenedIt(t *testing.T) {
 func TestAStateArrivesBeforeItsWorkerAsks(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, withStandby(multisite.Wait))
-	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	takeOver(t, us)
 	us.mu.Lock()
 	us.assignment = &storm.Assignment{ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: {Node: "m"}}}
@@ -204,7 +205,7 @@ func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
 			return c.BehindMs < since.Milliseconds()-1 && c.Whole
 		})
 		if !goesOn {
-			must(t, eu.write(t.Context(), session, put("a", "1")))
+			testbed.Must(t, eu.write(t.Context(), session, put("a", "1")))
 		}
 		takeOver(t, us)
 		if us.get(t, us.open(t, "count"), "a") != "1" {
@@ -219,10 +220,10 @@ func TestTheStatesOfATaskAreOfOneCheckpointAlsoAfterARestart(t *testing.T) {
 	sessions := map[string]uint64{}
 	for state, txid := range map[string]int64{"count": 7, "count/window": 7, "count/other": 8} {
 		sessions[state] = eu.open(t, state)
-		must(t, eu.store.Prepare(t.Context(), sessions[state], txid, put("a", "1")))
+		testbed.Must(t, eu.store.Prepare(t.Context(), sessions[state], txid, put("a", "1")))
 	}
 	_, err := eu.store.Commit(t.Context(), sessions["count"], 7)
-	must(t, err)
+	testbed.Must(t, err)
 	takeOver(t, us)
 	us.stopStore()
 	us.startStore(t, 1<<28)
@@ -237,20 +238,20 @@ func TestTheStatesOfATaskAreOfOneCheckpointAlsoAfterARestart(t *testing.T) {
 func TestNoTaskBeginsWithoutItsReplica(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, withStandby(multisite.Wait))
-	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	takeOver(t, us)
 	us.stopStore()
 	path := filepath.Join(us.dir, "depot", indexFile)
 	text, err := os.ReadFile(path)
-	must(t, err)
+	testbed.Must(t, err)
 	newer := []byte(`{"Version":2}`)
 	for _, bad := range []string{string(text[:len(text)/2]), strings.Replace(string(text), "count", "mount", 1), fmt.Sprintf("%s\n%s", newer, checksum(newer))} {
-		must(t, os.WriteFile(path, []byte(bad), 0o600))
+		testbed.Must(t, os.WriteFile(path, []byte(bad), 0o600))
 		if err := us.newStore(0).Run(t.Context()); !strings.Contains(fmt.Sprint(err), path) {
 			t.Errorf("index %q: %v", bad, err)
 		}
 	}
-	must(t, os.RemoveAll(filepath.Dir(path)))
+	testbed.Must(t, os.RemoveAll(filepath.Dir(path)))
 	us.startStore(t, 1<<28)
 	often.Until(t, "the reason", func() bool {
 		_, err := us.store.Open(t.Context(), definition("count"), 0)
@@ -269,13 +270,13 @@ func TestASlideToAFullRemoteStoreIsGivenUp(t *testing.T) {
 	session, value, random := eu.open(t, "count"), make([]byte, 100_000), rand.NewChaCha8([32]byte{})
 	for i := range 50 {
 		_, _ = random.Read(value)
-		must(t, eu.write(t.Context(), session, put(strconv.Itoa(i), string(value))))
+		testbed.Must(t, eu.write(t.Context(), session, put(strconv.Itoa(i), string(value))))
 	}
 	next := prepareSlide(t, eu, us)
 	if next.Sites["count"][0] != "eu" || !strings.Contains(next.Why, "no room") {
 		t.Fatalf("%+v", next)
 	}
-	must(t, eu.write(t.Context(), session, put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), session, put("a", "1")))
 }
 
 func TestOnlyATasksOwnerIsHeard(t *testing.T) {
@@ -283,7 +284,7 @@ func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 	eu, us := startPair(t, withStandby(multisite.Wait))
 	good := Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1, Epoch: 5}
 	_, err := eu.call(t.Context(), "us", good)
-	must(t, err)
+	testbed.Must(t, err)
 	for i, spoil := range []func(*Hello){
 		func(h *Hello) { h.Topology = "other" }, func(h *Hello) { h.Task = 2 }, func(h *Hello) { h.State = "../count" }, func(h *Hello) { h.Tenure = "0.9" },
 		func(h *Hello) { h.Shards = 3 }, func(h *Hello) { h.Epoch = 4 }, func(h *Hello) { h.State += "/" + strings.Repeat("x", 300) },
@@ -308,7 +309,7 @@ func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 	often.Until(t, "the port", func() bool { port, _ := us.DepotPort(t.Context()); return port != 0 })
 	port, _ := us.DepotPort(t.Context())
 	unauthenticated, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
-	must(t, err)
+	testbed.Must(t, err)
 	defer func() { _ = unauthenticated.Close() }()
 	if peer.Greet(unauthenticated, []byte("a guess"), true) == nil || newFrameConn(unauthenticated).roundTrip(frameHeader{Kind: kindHello, Hello: good}) == nil {
 		t.Error("an unauthenticated connection is served")
@@ -319,17 +320,17 @@ func TestNoStreamIsAcceptedUntilItsEntryIsStored(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, withStandby(multisite.Wait))
 	index := filepath.Join(us.dir, "depot", indexFile)
-	must(t, os.RemoveAll(index), os.MkdirAll(filepath.Join(index, "obstacle"), 0o700))
+	testbed.Must(t, os.RemoveAll(index), os.MkdirAll(filepath.Join(index, "obstacle"), 0o700))
 	hello := Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1}
 	for attempt := range 2 {
 		if _, err := eu.call(t.Context(), "us", hello); err == nil {
 			t.Fatalf("attempt %d is accepted although the index cannot be written", attempt)
 		}
 	}
-	must(t, os.RemoveAll(index))
+	testbed.Must(t, os.RemoveAll(index))
 	_, err := eu.call(t.Context(), "us", hello)
 	stored, readErr := os.ReadFile(index)
-	must(t, err, readErr)
+	testbed.Must(t, err, readErr)
 	if !strings.Contains(string(stored), "counts-1") {
 		t.Errorf("the index is %s", stored)
 	}

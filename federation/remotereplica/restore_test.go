@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -17,7 +18,7 @@ import (
 func replicated(t *testing.T, mode multisite.ReplicationMode) (eu, us *site) {
 	t.Helper()
 	eu, us = startPair(t, withStandby(multisite.Wait))
-	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	testbed.Must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	eu.change(func() { eu.record.Copy = mode })
 	return eu, us
 }
@@ -35,7 +36,7 @@ func (s *site) wipe(t *testing.T, fetch string) {
 	t.Helper()
 	name := definition("count").Name
 	s.change(func() { s.fetch, s.records[name] = fetch, replica.SetRecord{Config: replica.Config{Epoch: 50}} })
-	must(t, s.store.Evict(t.Context(), name))
+	testbed.Must(t, s.store.Evict(t.Context(), name))
 }
 
 func resubmit(id string, sites ...*site) {
@@ -64,7 +65,7 @@ func TestAnEmptySiteRestoresFromItsStandby(t *testing.T) {
 	if got := eu.get(t, session, "a"); got != "1" {
 		t.Fatalf("a is %q", got)
 	}
-	must(t, eu.write(t.Context(), session, put("b", "2")))
+	testbed.Must(t, eu.write(t.Context(), session, put("b", "2")))
 	takeOver(t, us)
 	if session = us.open(t, "count"); us.get(t, session, "a")+us.get(t, session, "b") != "12" {
 		t.Error("the standby lacks a commit")
@@ -75,7 +76,7 @@ func TestAnUnrelatedStateReplacesNoReplica(t *testing.T) {
 	t.Parallel()
 	eu, us := replicated(t, multisite.Lag)
 	eu.wipe(t, "")
-	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "other")))
+	testbed.Must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "other")))
 	often.Until(t, "the conflict", func() bool {
 		return len(us.replicaStatus().Rivals) == 1 && strings.Contains(us.replicaStatus().Why, "gust state conflicts")
 	})
@@ -137,7 +138,8 @@ func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
 			reported.Linked = time.Now()
 		}
 		us.change(func() { us.holdings = reported })
-		if must(t, d.deleteUnneeded(t.Context())); (us.orphans() == 0) != c.goes {
+		testbed.Must(t, d.deleteUnneeded(t.Context()))
+		if (us.orphans() == 0) != c.goes {
 			t.Errorf("%s: %d orphans are left", name, us.orphans())
 		}
 	}

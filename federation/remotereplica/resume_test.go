@@ -69,7 +69,7 @@ func overBrittleLink(t *testing.T, values int) (eu, us *site, session uint64, li
 		_, _ = rand.Read(value)
 		batch.Put([]byte(strconv.Itoa(i)), value)
 		if i%16 == 15 {
-			must(t, eu.write(t.Context(), session, batch.Bytes()))
+			testbed.Must(t, eu.write(t.Context(), session, batch.Bytes()))
 			batch = stateapi.Batch{}
 		}
 	}
@@ -104,14 +104,14 @@ func TestOnlyChangesAreSentAfterABreak(t *testing.T) {
 	change := string(make([]byte, 10_000))
 	for i := range rounds {
 		// The link breaks within a round or in place of its answer. A commit that was applied twice would be out of place.
-		must(t, eu.store.Prepare(t.Context(), session, int64(i+1), put(fmt.Sprint("change", i), change)))
+		testbed.Must(t, eu.store.Prepare(t.Context(), session, int64(i+1), put(fmt.Sprint("change", i), change)))
 		if i%2 == 0 {
 			link.breakAt.Store(link.sent.Load())
 		} else {
 			link.mute.Store(true)
 		}
 		_, err := eu.store.Commit(t.Context(), session, int64(i+1))
-		must(t, err)
+		testbed.Must(t, err)
 	}
 	if sent := link.sent.Load() - before; sent > 3*rounds*int64(len(change)) || link.breaks.Load() != rounds {
 		t.Errorf("%d bytes were sent over %d breaks", sent, link.breaks.Load())
@@ -143,7 +143,7 @@ func TestATransferStartsAgainIfTheReceiverHasLostIt(t *testing.T) {
 	replicate(t, eu, us)
 	us.stopStore()
 	us.startStore(t, 1<<28)
-	must(t, eu.write(t.Context(), session, put("later", "1")))
+	testbed.Must(t, eu.write(t.Context(), session, put("later", "1")))
 	if got := us.get(t, expectValues(t, us, 16), "later"); got != "1" {
 		t.Errorf("the later value is %q", got)
 	}
@@ -153,9 +153,9 @@ func TestAnUnfinishedTransferIsDeletedWhenNoLongerWanted(t *testing.T) {
 	t.Parallel()
 	eu, us := startPair(t, withStandby(multisite.Wait))
 	conn, err := eu.call(t.Context(), "us", Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1, Transfer: "one"})
-	must(t, err)
+	testbed.Must(t, err)
 	l := newFrameConn(conn)
-	must(t, l.send(frameHeader{Kind: kindBase}, nil), l.roundTrip(frameHeader{Kind: kindSync}), conn.Close())
+	testbed.Must(t, l.send(frameHeader{Kind: kindBase}, nil), l.roundTrip(frameHeader{Kind: kindSync}), conn.Close())
 	d := us.remoteStore.Load()
 	often.Until(t, "the transfer to be kept", func() bool { return d.entryOf(countKey()).parked != nil })
 	us.setPlacement(countsTopology().Plan.Placement)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/sites/mux"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // hookedConn passes each write to a function.
@@ -71,7 +72,7 @@ func TestStatesTakeTurnsWithTuplesOnASlowLine(t *testing.T) {
 	for i := range states {
 		value := make([]byte, each)
 		_, _ = rand.Read(value)
-		must(t, eu.write(t.Context(), eu.open(t, fmt.Sprint("count/", i)), put("a", string(value))))
+		testbed.Must(t, eu.write(t.Context(), eu.open(t, fmt.Sprint("count/", i)), put("a", string(value))))
 	}
 	var linkBytes, first, last, sending atomic.Int64
 	var crowded atomic.Bool

@@ -17,37 +17,38 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites/mux"
 	"github.com/gust-stream/gust/internal/sys/clock"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func securedPair(t *testing.T) (near, far *secureConn) {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, NewIdentity(dir, "eu"))
+	testbed.Must(t, NewIdentity(dir, "eu"))
 	cfg := Config{Name: "eu"}
 	cfg.Certificate, cfg.Key = Files(dir, "eu")
 	cfg.Peers = map[string]Peer{"eu": {Name: "eu", Certificate: cfg.Certificate}}
 	identity, err := LoadIdentity(cfg)
 	ln, err2 := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	a, err := net.Dial("tcp", ln.Addr().String())
 	b, err2 := ln.Accept()
-	must(t, err, err2, ln.Close())
+	testbed.Must(t, err, err2, ln.Close())
 	var accepting sync.WaitGroup
 	accepting.Go(func() { far, err2 = secure(t.Context(), b, tls.Server, identity.serverConfig(new(string))) })
 	near, err = secure(t.Context(), a, tls.Client, identity.clientConfig("eu"))
 	accepting.Wait()
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	near.link, far.link = &link{}, &link{}
 	return near, far
 }
 
 func TestWhatTLSWritesByItselfWaitsForNoPeer(t *testing.T) {
 	near, far := securedPair(t)
-	defer func() { must(t, near.Close(), far.Close()) }()
-	must(t, near.SetWriteDeadline(time.Now().Add(time.Minute)))
+	defer func() { testbed.Must(t, near.Close(), far.Close()) }()
+	testbed.Must(t, near.SetWriteDeadline(time.Now().Add(time.Minute)))
 	// Go's TLS cannot be made to request key updates. This write simulates more replies to them than the sockets can hold.
 	_, err := near.transport.Write(make([]byte, 32<<20))
-	must(t, err)
+	testbed.Must(t, err)
 	if near.WriteNow([]byte("tuple")) {
 		t.Error("all is sent, though nobody reads")
 	}

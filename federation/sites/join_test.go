@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // echoHost answers every invitation with its question.
@@ -31,11 +33,11 @@ func (*echoHost) Admit(_ context.Context, _ string, question json.RawMessage) (a
 func aloneMesh(t *testing.T, name string) *Mesh {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, NewIdentity(dir, name))
+	testbed.Must(t, NewIdentity(dir, name))
 	cfg := Config{Name: name}
 	cfg.Certificate, cfg.Key = Files(dir, name)
 	identity, err := LoadIdentity(cfg)
-	must(t, err)
+	testbed.Must(t, err)
 	return NewMesh(cfg, identity, map[string]Handler{}, zap.NewNop())
 }
 
@@ -77,7 +79,7 @@ func TestAStrangerGetsOnlyToPresentAnInvitation(t *testing.T) {
 			if n, _ := io.Copy(io.Discard, conn); n > 0 || time.Since(began) > Patience+time.Second {
 				t.Errorf("a silent caller that offers %v got %d bytes, and stayed for %v", offered, n, time.Since(began))
 			}
-			must(t, raw.Close())
+			testbed.Must(t, raw.Close())
 		}
 	})
 }

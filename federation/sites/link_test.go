@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestHeartbeatsPassAHundredBusyStreamsAtTenMegabits(t *testing.T) {
@@ -28,7 +30,7 @@ func TestHeartbeatsPassAHundredBusyStreamsAtTenMegabits(t *testing.T) {
 			var writers sync.WaitGroup
 			written, load, before := make([]int, len(streams)), make([]byte, 1<<20), w.status(path[:1], "c")
 			for i, s := range streams {
-				must(t, s.SetDeadline(time.Now().Add(15*time.Second)))
+				testbed.Must(t, s.SetDeadline(time.Now().Add(15*time.Second)))
 				writers.Go(func() { written[i], _ = s.Write(load) })
 			}
 			writers.Wait()
@@ -84,7 +86,7 @@ func TestOnlyWhoIsToldToCompresses(t *testing.T) {
 		w := newWorld(t, "ab", func(site string, p *Peer) { p.Compress = site == "a" })
 		for _, path := range []string{"ab", "ba"} {
 			_, err := io.WriteString(w.openVia(t, path), strings.Repeat("some words", 100_000))
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		<-time.After(time.Second)
 		if s := w.status("a", "b"); s.Sent > 50_000 || s.Received < 1_000_000 {
@@ -103,10 +105,10 @@ func TestAPeerThatSendsGarbageOrNeverReadsIsDropped(t *testing.T) {
 			})
 			x, before := w.sites["x"], w.status("a", "b")
 			raw, err := x.dial(t.Context(), "tcp", "a")
-			must(t, err)
+			testbed.Must(t, err)
 			defer func() { _ = raw.Close() }()
 			_, err = io.WriteString(tls.Client(raw, x.identity().clientConfig("a")), sent)
-			must(t, err)
+			testbed.Must(t, err)
 			<-time.After(time.Second)
 			began := time.Now()
 			if _, err := w.sites["a"].Open(t.Context(), "x", "sink", nil, new(any)); err == nil || time.Since(began) >= Patience {
@@ -126,9 +128,9 @@ func TestGarbageInAStreamEndsOnlyThatStream(t *testing.T) {
 		s := w.sites["a"].link("b").current()
 		for _, sent := range []string{"", "\x80\x00\x00\x00", "\x00\x00\x00\x09{", "\x00\x00\x00\x02[[", "\x00\x00\x00\x10{\"kind\":\"relay\"}"} {
 			stream, err := s.Open()
-			must(t, err)
+			testbed.Must(t, err)
 			_, err = io.WriteString(stream, sent)
-			must(t, err, stream.SetDeadline(time.Now().Add(2*Patience)))
+			testbed.Must(t, err, stream.SetDeadline(time.Now().Add(2*Patience)))
 			if reply, err := readMessage(stream, maxAnswer); reply.Refused == "" && !errors.Is(err, io.EOF) {
 				t.Errorf("%q: %+v, %v", sent, reply, err)
 			}

@@ -24,13 +24,6 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // run starts a site that answers "who" with the caller's name.
 func run(t *testing.T, dir, name string, peer Peer) (*Mesh, string) {
 	t.Helper()
@@ -38,7 +31,7 @@ func run(t *testing.T, dir, name string, peer Peer) (*Mesh, string) {
 	cfg.Certificate, cfg.Key = Files(dir, name)
 	identity, err := LoadIdentity(cfg)
 	ln, err2 := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	m := NewMesh(cfg, identity, map[string]Handler{"who": func(_ context.Context, c *Call) error { return c.Answer(c.From.Name) }}, zap.NewNop())
 	var running sync.WaitGroup
 	running.Go(func() { m.Run(t.Context(), ln) })
@@ -48,7 +41,7 @@ func run(t *testing.T, dir, name string, peer Peer) (*Mesh, string) {
 
 func TestOnlyPeersGetIn(t *testing.T) {
 	dir, forged := t.TempDir(), t.TempDir()
-	must(t, NewIdentity(dir, "eu"), NewIdentity(dir, "us"), NewIdentity(forged, "us"), NewIdentity(forged, "mars"))
+	testbed.Must(t, NewIdentity(dir, "eu"), NewIdentity(dir, "us"), NewIdentity(forged, "us"), NewIdentity(forged, "mars"))
 	ofEU, key := Files(dir, "eu")
 	ofUS, _ := Files(dir, "us")
 	if info, err := os.Stat(key); err != nil || info.Mode().Perm() != 0o600 || !errors.Is(NewIdentity(dir, "eu"), fs.ErrExist) {
@@ -70,14 +63,14 @@ func TestOnlyPeersGetIn(t *testing.T) {
 	}
 	for i := range 3 * maxUnauthenticated {
 		conn, err := net.Dial("tcp", address)
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		_, _ = conn.Write(bytes.Repeat([]byte{byte(i)}, i%8))
 	}
 	run(t, dir, "us", Peer{Name: "eu", Certificate: ofEU, Address: address})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	must(t, testbed.Await(ctx, "us", 10*time.Millisecond, func() (bool, error) { return eu.Status()[0].Up, nil }))
+	testbed.Must(t, testbed.Await(ctx, "us", 10*time.Millisecond, func() (bool, error) { return eu.Status()[0].Up, nil }))
 	var who string
 	if _, err := eu.Open(ctx, "us", "who", make([]byte, maxQuestion), &who); err == nil {
 		t.Error("a question beyond the bound was answered")

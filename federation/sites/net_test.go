@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // line is the simulated network link between two sites. While it is cut, it discards all bytes.
@@ -74,7 +76,7 @@ func newWorld(t *testing.T, lines string, tune func(site string, p *Peer)) world
 		}
 	}
 	for name := range listeners {
-		must(t, NewIdentity(dir, name))
+		testbed.Must(t, NewIdentity(dir, name))
 	}
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
@@ -91,7 +93,7 @@ func newWorld(t *testing.T, lines string, tune func(site string, p *Peer)) world
 		}
 		delete(cfg.Peers, name)
 		identity, err := LoadIdentity(cfg)
-		must(t, err)
+		testbed.Must(t, err)
 		m := NewMesh(cfg, identity, map[string]Handler{"sink": sink}, zap.NewNop())
 		m.dial = func(ctx context.Context, _, to string) (net.Conn, error) {
 			l := w.lines[name+to]

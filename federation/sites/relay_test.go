@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestTheShortestLiveRelayPathIsTaken(t *testing.T) {
@@ -52,7 +54,7 @@ func TestRelayPathsAreBoundedAndChecked(t *testing.T) {
 
 		b := w.sites["b"]
 		stream, err := b.openLeg(t.Context(), "c", relayPath{"a", "b", "c"})
-		must(t, err)
+		testbed.Must(t, err)
 		if _, err := tls.Client(stream, b.identity().clientConfig("c")).Read([]byte{0}); err == nil {
 			t.Error("a relay got in under another's name")
 		}

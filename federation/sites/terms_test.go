@@ -32,7 +32,7 @@ func runElected(t *testing.T, dir, address string, term uint64, peer Peer) *elec
 	cfg.Certificate, cfg.Key = Files(dir, "eu")
 	identity, err := LoadIdentity(cfg)
 	ln, err2 := net.Listen("tcp", address)
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	e := &elected{Mesh: NewMesh(cfg, identity, map[string]Handler{"term": func(_ context.Context, c *Call) error { return c.Answer(term) }}, zap.NewNop())}
 	e.SetTerm(term, func() bool { return !e.over.Load() })
 	ctx, cancel := context.WithCancel(t.Context())
@@ -54,7 +54,7 @@ func termSeenBy(t *testing.T, m *Mesh) (term uint64) {
 func identities(t *testing.T) (dir, ofEU, ofUS string) {
 	t.Helper()
 	dir = t.TempDir()
-	must(t, NewIdentity(dir, "eu"), NewIdentity(dir, "us"))
+	testbed.Must(t, NewIdentity(dir, "eu"), NewIdentity(dir, "us"))
 	ofEU, _ = Files(dir, "eu")
 	ofUS, _ = Files(dir, "us")
 	return dir, ofEU, ofUS
@@ -100,9 +100,9 @@ func TestAReleaseWithoutTermsIsSentNone(t *testing.T) {
 	eu := runElected(t, dir, address, 7, Peer{Name: "us", Certificate: ofUS})
 	us, _ := run(t, dir, "us", Peer{Name: "eu", Certificate: ofEU})
 	raw, err := net.Dial("tcp", address)
-	must(t, err)
+	testbed.Must(t, err)
 	conn, err := secure(t.Context(), raw, tls.Client, us.identity().clientConfig("eu"))
-	must(t, err)
+	testbed.Must(t, err)
 	var serving sync.WaitGroup
 	t.Cleanup(serving.Wait)
 	serving.Go(func() { us.serveSession(t.Context(), us.link("eu"), conn, "us", nil) })

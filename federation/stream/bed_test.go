@@ -6,7 +6,6 @@ package stream
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -18,17 +17,11 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func refused(t *testing.T, err error, why string) {
 	t.Helper()
@@ -60,7 +53,7 @@ func pair(t *testing.T) (eu, us *site) {
 	t.Helper()
 	t.Parallel()
 	keys := t.TempDir()
-	must(t, sites.NewIdentity(keys, "eu"), sites.NewIdentity(keys, "us"))
+	testbed.Must(t, sites.NewIdentity(keys, "eu"), sites.NewIdentity(keys, "us"))
 	eu, us = &site{name: "eu"}, &site{name: "us"}
 	eu.other, us.other = us, eu
 	for _, s := range []*site{eu, us} {
@@ -69,7 +62,7 @@ func pair(t *testing.T) (eu, us *site) {
 		s.Client = NewClient(s.conf)
 		s.start()
 	}
-	must(t, eu.Create(t.Context(), "notes", notes()), eu.Grant(t.Context(), "eu/notes", query.Grant{Site: "us", Fields: []string{"n"}}))
+	testbed.Must(t, eu.Create(t.Context(), "notes", notes()), eu.Grant(t.Context(), "eu/notes", query.Grant{Site: "us", Fields: []string{"n"}}))
 	return eu, us
 }
 
@@ -81,7 +74,7 @@ func (s *site) start() {
 	cfg.Peers = map[string]sites.Peer{s.other.name: {Name: s.other.name, Certificate: theirs, Address: s.other.address}}
 	identity, err := sites.LoadIdentity(cfg)
 	ln, err2 := net.Listen("tcp", "127.0.0.1:0")
-	must(s.t, err, err2)
+	testbed.Must(s.t, err, err2)
 	s.address, s.hub = ln.Addr().String(), NewHub(ConfigFrom(s.conf, s.base.Dir, "127.0.0.1"), s.base.State, s.base.Log)
 	s.hub.SetAccounts(accountOf)
 	answer := s.answer
@@ -110,16 +103,16 @@ func (s *site) restart() {
 func (s *site) publish(name string, from, before, size int) {
 	s.t.Helper()
 	p, err := s.Publish(s.t.Context(), name)
-	must(s.t, err)
+	testbed.Must(s.t, err)
 	defer p.Close()
 	for n := from; n < before; n++ {
 		full, err := p.Add(n, fmt.Sprint("hush", n, strings.Repeat(".", size)))
-		must(s.t, err)
+		testbed.Must(s.t, err)
 		if full {
-			must(s.t, p.Flush(s.t.Context()))
+			testbed.Must(s.t, p.Flush(s.t.Context()))
 		}
 	}
-	must(s.t, p.Flush(s.t.Context()))
+	testbed.Must(s.t, p.Flush(s.t.Context()))
 }
 
 func (s *site) subscribe(name string, wants Subscription) *Subscriber {

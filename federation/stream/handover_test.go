@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func FuzzHandover(f *testing.F) {
@@ -27,7 +28,7 @@ func FuzzHandover(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		dir := t.TempDir()
 		h := NewHub(Config{Site: "eu", Dir: filepath.Join(dir, "streams")}, nil, zap.NewNop())
-		must(t, h.load(t.Context()))
+		testbed.Must(t, h.load(t.Context()))
 		conn, _ := net.Pipe()
 		stored, err := h.TakeOver(t.Context(), sitestore.GatewayID{}, &script{Conn: conn, in: strings.NewReader(text)})
 		inside, _ := os.ReadDir(h.cfg.Dir)

@@ -24,6 +24,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const firstFile = "journal-0000000000000001"
@@ -31,10 +32,10 @@ const firstFile = "journal-0000000000000001"
 func TestAnotherSiteOnlyReadsWhatIsGranted(t *testing.T) {
 	eu, us := pair(t)
 	ctx := t.Context()
-	must(t, eu.Create(ctx, "private", notes()), eu.Grant(ctx, "notes", query.Grant{Site: "asia"}))
+	testbed.Must(t, eu.Create(ctx, "private", notes()), eu.Grant(ctx, "notes", query.Grant{Site: "asia"}))
 	own := eu.subscribe("notes", Subscription{Name: "inhouse"})
 	_, err := own.Next(ctx, 0)
-	must(t, err)
+	testbed.Must(t, err)
 	_, publishing := us.Publish(ctx, "eu/notes")
 	for _, err := range []error{
 		publishing, us.Create(ctx, "eu/x", notes()), us.Remove(ctx, "eu/notes"),
@@ -47,13 +48,13 @@ func TestAnotherSiteOnlyReadsWhatIsGranted(t *testing.T) {
 		awaitRefusal(t, us.subscribe(name, Subscription{}), "no stream "+name+" is granted to site us")
 	}
 	listed, err := us.List(ctx, "eu")
-	must(t, err)
+	testbed.Must(t, err)
 	same(t, listed, "[{eu/notes {[{n int}] 0 { 0  0s}}  0 0 {0 0 0} [{us [n] 0 0}] []}]")
 
 	// Subscribers that never ask for rows block no others, and their number is limited.
 	for range maxSubscribers {
 		_, err := us.subscribe("eu/notes", Subscription{}).Next(ctx, 0)
-		must(t, err)
+		testbed.Must(t, err)
 	}
 	awaitRefusal(t, us.subscribe("eu/notes", Subscription{}), "64 subscribers")
 	eu.publish("notes", 0, 1, 0)
@@ -63,7 +64,7 @@ func TestAnotherSiteOnlyReadsWhatIsGranted(t *testing.T) {
 // answerTo sends text, and returns everything that arrives until the other side closes.
 func answerTo(t *testing.T, conn net.Conn, text string) string {
 	t.Helper()
-	must(t, conn.SetDeadline(time.Now().Add(ioTimeout/2)))
+	testbed.Must(t, conn.SetDeadline(time.Now().Add(ioTimeout/2)))
 	_, _ = io.WriteString(conn, text)
 	answer, err := io.ReadAll(conn)
 	_ = conn.Close()
@@ -77,7 +78,7 @@ func TestHostileCallers(t *testing.T) {
 	eu, us := pair(t)
 	dial := func() net.Conn {
 		conn, err := net.Dial("tcp", eu.endpoint.Address)
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		return conn
 	}
@@ -104,7 +105,7 @@ func TestHostileCallers(t *testing.T) {
 	}
 	for _, text := range []string{string(noise) + "\n", strings.Repeat(" ", maxPeerLine)} {
 		conn, err := us.mesh.Open(t.Context(), "eu", Kind, nil, &struct{}{})
-		must(t, err)
+		testbed.Must(t, err)
 		same(t, answerTo(t, conn, text), "")
 	}
 	eu.publish("notes", 0, 1, 0)
@@ -191,13 +192,13 @@ func TestDamageOnDisk(t *testing.T) {
 	ctx, dir := t.Context(), eu.hub.cfg.Dir
 	faults := map[string]string{"flipped": "is damaged", "half": "is damaged", "newer": "is of version 2"}
 	for name := range faults {
-		must(t, eu.Create(ctx, name, notes()), eu.Grant(ctx, name, query.Grant{Site: "ur"}))
+		testbed.Must(t, eu.Create(ctx, name, notes()), eu.Grant(ctx, name, query.Grant{Site: "ur"}))
 	}
 	for n := range 4 {
 		eu.publish("notes", n, n+1, 0)
 	}
 	eu.stop()
-	must(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+	testbed.Must(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		if err == nil && info.Mode()&0o077 != 0 {
 			t.Errorf("%s is open to others", path)
 		}
@@ -207,13 +208,13 @@ func TestDamageOnDisk(t *testing.T) {
 		text, err := os.ReadFile(filepath.Join(dir, name, file))
 		return errors.Join(err, os.WriteFile(filepath.Join(dir, name, file), []byte(strings.NewReplacer(pairs...).Replace(string(text))), 0o600))
 	}
-	must(t, change("flipped", termsFile, `"ur"`, `"us"`), change("notes", firstFile, "hush1", "hush0", "hush3", "hush2"),
+	testbed.Must(t, change("flipped", termsFile, `"ur"`, `"us"`), change("notes", firstFile, "hush1", "hush0", "hush3", "hush2"),
 		os.Truncate(filepath.Join(dir, "half", termsFile), 100), terms{Version: 2}.write(filepath.Join(dir, "newer")))
 	eu.start()
 	for name, why := range faults {
 		awaitRefusal(t, eu.subscribe(name, Subscription{}), filepath.Join(dir, name, termsFile)+" "+why)
 		awaitRefusal(t, us.subscribe("eu/"+name, Subscription{}), "is granted")
-		must(t, eu.Remove(ctx, name))
+		testbed.Must(t, eu.Remove(ctx, name))
 	}
 	eu.publish("notes", 4, 5, 0)
 	d := upTo(t, us.subscribe("eu/notes", Subscription{}), eu.status().Published)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/program"
@@ -18,7 +19,7 @@ func TestALinkedTopologyCopiesAStream(t *testing.T) {
 	eu, us := pair(t)
 	d := notes()
 	d.Schema = d.Schema[:1]
-	must(t, us.Create(t.Context(), "copy", d))
+	testbed.Must(t, us.Create(t.Context(), "copy", d))
 	eu.publish("notes", 0, 3000, 0)
 	top := component.NewTopology("copy").MaxSpoutPending(500).MessageTimeout(600)
 	for _, key := range []string{config.StormZookeeperServers, config.StormZookeeperPort} {

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/netio/tlsconn"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func accountOf(_ context.Context, id string) (Account, error) {
@@ -31,7 +32,7 @@ func TestAPeersTopologyHasOnlyThatPeersGrants(t *testing.T) {
 	ctx := t.Context()
 	eu.conf[config.GustGatewayStreamsTls] = true
 	eu.restart()
-	must(t, eu.Create(ctx, "private", notes()), us.Create(ctx, "theirs", notes()), us.Grant(ctx, "theirs", query.Grant{Site: "eu", Fields: []string{"n"}}))
+	testbed.Must(t, eu.Create(ctx, "private", notes()), us.Create(ctx, "theirs", notes()), us.Grant(ctx, "theirs", query.Grant{Site: "eu", Fields: []string{"n"}}))
 	as := func(id, secret string) *Client {
 		c := &Client{endpoint: eu.endpoint, topologyID: id, secret: secret}
 		c.endpoint.Token = ""

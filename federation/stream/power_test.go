@@ -24,7 +24,7 @@ func TestPublishedRowsSurvivePowerLoss(t *testing.T) {
 	eu := &site{t: t, Client: NewClient(conf)}
 	_, stop := eu.boot(disk.Tolerant(), base, conf)
 	for _, write := range []func(){
-		func() { must(t, eu.Create(t.Context(), "notes", notes())) },
+		func() { testbed.Must(t, eu.Create(t.Context(), "notes", notes())) },
 		func() { eu.publish("notes", 0, 2, 0) },
 	} {
 		write()
@@ -45,7 +45,7 @@ func TestAHandedOverStreamSurvivesPowerLoss(t *testing.T) {
 	active := config.Merge(former, config.Conf{config.StormLocalDir: disk.Dir})
 	eu := &site{t: t, Client: NewClient(former)}
 	standby, stop := eu.boot(t, base, former)
-	must(t, eu.Create(t.Context(), "notes", notes()))
+	testbed.Must(t, eu.Create(t.Context(), "notes", notes()))
 	eu.publish("notes", 0, 2, 0)
 	stop()
 
@@ -55,7 +55,8 @@ func TestAHandedOverStreamSurvivesPowerLoss(t *testing.T) {
 		go func() { _, _ = hub.TakeOver(t.Context(), sitestore.GatewayID{}, far) }() // The standby gets the error.
 		return near, nil
 	})
-	if must(t, err); kept != 0 {
+	testbed.Must(t, err)
+	if kept != 0 {
 		t.Fatal("the standby has kept the stream")
 	}
 	disk.Cut()

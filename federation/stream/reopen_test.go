@@ -21,15 +21,15 @@ func TestAStreamTakesRowsAgainAfterAFailedSync(t *testing.T) {
 	conf := config.Merge(base.Conf, config.Conf{config.GustSiteName: "eu", config.StormLocalDir: disk.Dir})
 	eu := &site{t: t, Client: NewClient(conf)}
 	_, stop := eu.boot(t, base, conf)
-	must(t, eu.Create(t.Context(), "notes", notes()))
+	testbed.Must(t, eu.Create(t.Context(), "notes", notes()))
 	eu.publish("notes", 0, 1, 0)
 
 	p, err := eu.Publish(t.Context(), "notes")
-	must(t, err)
+	testbed.Must(t, err)
 	defer p.Close()
 	for range 4 {
 		_, err = p.Add(-1, strings.Repeat(".", 20<<10))
-		must(t, err)
+		testbed.Must(t, err)
 	}
 	repair := disk.FailSyncs()
 	// The first batches may fit into blocks that have been written before.

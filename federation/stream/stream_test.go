@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component/componenttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
@@ -23,7 +24,7 @@ func TestSubscribersGoOnAfterRestarts(t *testing.T) {
 	eu.publish("notes", 0, 2, 0)
 	named, fresh := us.subscribe("eu/notes", Subscription{Name: "audit"}), us.subscribe("eu/notes", Subscription{OnlyNew: true})
 	_, err := fresh.Next(t.Context(), 0)
-	must(t, err)
+	testbed.Must(t, err)
 	d := upTo(t, named, 2)
 	same(t, d.Rows, "[[0] [1]]")
 	named.Done = d.Cursor
@@ -38,44 +39,44 @@ func TestSubscribersGoOnAfterRestarts(t *testing.T) {
 	same(t, upTo(t, successor, 5).Rows, "[[2] [3] [4]]")
 	refused(t, us.Unsubscribe(t.Context(), "eu/notes", "audit"), "is connected")
 
-	must(t, eu.Remove(t.Context(), "notes"), eu.Create(t.Context(), "notes", notes()))
+	testbed.Must(t, eu.Remove(t.Context(), "notes"), eu.Create(t.Context(), "notes", notes()))
 	eu.publish("notes", 7, 8, 0)
 	awaitRefusal(t, successor, "is granted")
-	must(t, eu.Grant(t.Context(), "notes", query.Grant{Site: "us"}))
+	testbed.Must(t, eu.Grant(t.Context(), "notes", query.Grant{Site: "us"}))
 	same(t, upTo(t, successor, 1).Rows, "[[7]]")
 }
 
 func TestGrantsEndLiveSubscriptions(t *testing.T) {
 	eu, us := pair(t)
 	ctx := t.Context()
-	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us"}))
+	testbed.Must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us"}))
 	eu.publish("notes", 0, 3, 0)
 	plain := us.subscribe("eu/notes", Subscription{Query: query.Query{Fields: []string{"n"}}})
 	prying := us.subscribe("eu/notes", Subscription{Query: query.Query{Fields: []string{"n"}, Where: []string{"secret>a"}}})
 	for _, sub := range []*Subscriber{plain, prying} { // The owner has computed two more results for each.
 		d, err := sub.Next(ctx, 1)
-		must(t, err)
+		testbed.Must(t, err)
 		same(t, d.Rows, "[[0]]")
 	}
-	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Fields: []string{"n"}}))
+	testbed.Must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Fields: []string{"n"}}))
 	awaitRefusal(t, prying, `no field "secret"`)
 	same(t, upTo(t, plain, 3).Rows, "[[1] [2]]")
 
-	must(t, eu.Revoke(ctx, "notes", "us"))
+	testbed.Must(t, eu.Revoke(ctx, "notes", "us"))
 	eu.publish("notes", 3, 4, 0)
 	awaitRefusal(t, plain, "no stream eu/notes is granted to site us")
 	eu.restart()
 	awaitRefusal(t, plain, "is granted")
 
-	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Until: time.Now().Add(time.Hour).UnixMilli()}))
+	testbed.Must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Until: time.Now().Add(time.Hour).UnixMilli()}))
 	same(t, upTo(t, plain, 4).Rows, "[[3]]")
-	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Until: time.Now().Add(time.Second).UnixMilli()}))
+	testbed.Must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Until: time.Now().Add(time.Second).UnixMilli()}))
 	awaitRefusal(t, plain, "is granted")
 }
 
 func TestARateIsForAllSubscriptionsOfASite(t *testing.T) {
 	eu, us := pair(t)
-	must(t, eu.Grant(t.Context(), "notes", query.Grant{Site: "us", Rate: 100}))
+	testbed.Must(t, eu.Grant(t.Context(), "notes", query.Grant{Site: "us", Rate: 100}))
 	eu.publish("notes", 0, 100, 0)
 	began := time.Now()
 	for range 2 {
@@ -90,7 +91,7 @@ func TestWindowsCloseByTheClockAndShedRowsAreShown(t *testing.T) {
 	eu, us := pair(t)
 	d := notes()
 	d.Shedding = query.Shedding{By: query.ShedPriority, Field: "n", Above: 3}
-	must(t, eu.Create(t.Context(), "alarms", d), eu.Grant(t.Context(), "alarms", query.Grant{Site: "us"}))
+	testbed.Must(t, eu.Create(t.Context(), "alarms", d), eu.Grant(t.Context(), "alarms", query.Grant{Site: "us"}))
 	eu.publish("alarms", 0, 100, 0)
 	sums := query.Query{Fields: []string{"count()", "min(n)"}, Window: 200 * time.Millisecond}
 	got := upTo(t, us.subscribe("eu/alarms", Subscription{Query: sums}), 100)
@@ -106,7 +107,7 @@ func TestTheTailIsBounded(t *testing.T) {
 	eu, us := pair(t)
 	slow := us.subscribe("eu/notes", Subscription{})
 	_, err := slow.Next(t.Context(), 0)
-	must(t, err)
+	testbed.Must(t, err)
 	n, dir := 0, filepath.Join(eu.hub.cfg.Dir, "notes")
 	nimbustest.Until(t, "the first file is gone", func() bool {
 		eu.publish("notes", n, n+20, 10<<10)
@@ -134,7 +135,7 @@ func TestBoltAcksWhatIsDurable(t *testing.T) {
 
 	late, other := in.Send("x", true, 2), notes()
 	other.Schema[1].Name = "public"
-	must(t, eu.Remove(t.Context(), "notes"), eu.Create(t.Context(), "notes", other))
+	testbed.Must(t, eu.Remove(t.Context(), "notes"), eu.Create(t.Context(), "notes", other))
 	same(t, b.Flush().Errors, "[publish on notes: notes was recreated with different fields]")
 	same(t, []any{late.Failed, eu.status().Published}, "[true 0]")
 }
@@ -168,6 +169,6 @@ func TestSpoutRepeatsWhatIsNotAcked(t *testing.T) {
 	s.Close()
 	s = open()
 	emits("[[3] [5]]")
-	must(t, eu.Revoke(t.Context(), "notes", "us"))
+	testbed.Must(t, eu.Revoke(t.Context(), "notes", "us"))
 	nimbustest.Until(t, "the spout tells why", func() bool { return strings.Contains(fmt.Sprint(s.Next().Errors), "is granted") })
 }

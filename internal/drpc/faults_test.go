@@ -23,6 +23,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -33,9 +34,9 @@ const httpHead = " HTTP/1.1\r\nHost: localhost\r\n"
 func (b *bed) send(l net.Listener, data string) net.Conn {
 	b.tb.Helper()
 	conn, err := net.Dial("tcp", l.Addr().String())
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	b.tb.Cleanup(func() { _ = conn.Close() })
-	must(b.tb, conn.SetDeadline(time.Now().Add(2*time.Minute)))
+	testbed.Must(b.tb, conn.SetDeadline(time.Now().Add(2*time.Minute)))
 	_, _ = io.WriteString(conn, data) // the server may hang up before the end
 	return conn
 }
@@ -57,7 +58,7 @@ func framed(message string) string {
 func executeFrame(tb testing.TB, args string) string {
 	tb.Helper()
 	body, err := rpc.Encode(tb.Context(), &storm.DistributedRPCExecuteArgs{FunctionName: "f", FuncArgs_: args})
-	must(tb, err)
+	testbed.Must(tb, err)
 	return framed("\x80\x01\x00\x01" + framed("execute") + "\x00\x00\x00\x01" + string(body))
 }
 
@@ -132,7 +133,7 @@ func TestCallersThatDisconnect(t *testing.T) {
 	thrift := b.send(b.deps.Listeners.Calls, executeFrame(t, ""))
 	web := b.send(b.deps.Listeners.HTTP.Plain, "POST /drpc/f"+httpHead+"Content-Length: 1\r\n\r\nx")
 	b.until("two requests", func(f MetricsSnapshot) bool { return f.Functions["f"].Queued == 2 })
-	must(t, thrift.Close(), web.Close())
+	testbed.Must(t, thrift.Close(), web.Close())
 	b.until("their removal", func(f MetricsSnapshot) bool {
 		return f.Outcomes[Abandoned] == 2 && len(f.Functions) == 0 && f.Bytes == 0
 	})
@@ -156,7 +157,7 @@ func TestCallersThatNeverRead(t *testing.T) {
 			conn := deaf(b)
 			b.until("an unsent result", func(f MetricsSnapshot) bool { return f.Bytes > 1<<19 })
 			b.works()
-			must(t, conn.Close())
+			testbed.Must(t, conn.Close())
 			b.until("its release", func(f MetricsSnapshot) bool { return f.Bytes == 0 })
 
 			hasty := start(t, nil, func(s *Server) { s.writeTimeout = 20 * time.Millisecond })
@@ -190,7 +191,7 @@ func TestUnfinishedBodiesAreBounded(t *testing.T) {
 		t.Errorf("another large body gets %.100s", got)
 	}
 	b.works()
-	must(t, slow.Close())
+	testbed.Must(t, slow.Close())
 	b.until("its release", func(f MetricsSnapshot) bool { return f.Bytes == 0 })
 }
 

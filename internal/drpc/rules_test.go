@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/security/authz"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/digesttest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -34,7 +35,7 @@ func TestEveryCallHasARule(t *testing.T) {
 func TestFunctionsBelongToTheirUsers(t *testing.T) {
 	t.Parallel()
 	ctx, acl := t.Context(), filepath.Join(t.TempDir(), "acl.yaml")
-	must(t, os.WriteFile(acl, []byte("drpc.authorizer.acl:\n  f: {client.users: [ann], invocation.user: bob}\n"), 0o600))
+	testbed.Must(t, os.WriteFile(acl, []byte("drpc.authorizer.acl:\n  f: {client.users: [ann], invocation.user: bob}\n"), 0o600))
 	b := start(t, config.Merge(digesttest.Conf(t, "ann", "bob"), config.Conf{
 		config.DrpcAuthorizer: authz.AuthorizerPackage + "DRPCSimpleACLAuthorizer", config.DrpcAuthorizerAclFilename: acl,
 		config.DrpcHttpFilter: "gust.ProxyHeader", config.DrpcHttpFilterParams: map[string]any{"proxies": "127.0.0.1", "user.header": "Content-Type"},
@@ -71,12 +72,12 @@ func TestFunctionsBelongToTheirUsers(t *testing.T) {
 			r, err = bob.FetchRequest(ctx, "f")
 			return err != nil || r.RequestID != ""
 		})
-		must(t, err)
+		testbed.Must(t, err)
 		_, err = ann.FetchRequest(ctx, "f")
 		wantRefusal("ann's fetch", err)
 		wantRefusal("ann's result", ann.Result_(ctx, r.RequestID, "of ann"))
 		wantRefusal("ann's failure", ann.FailRequest(ctx, r.RequestID))
-		must(t, bob.Result_(ctx, r.RequestID, "of bob"))
+		testbed.Must(t, bob.Result_(ctx, r.RequestID, "of bob"))
 		if got := <-results; !strings.HasSuffix(got, "of bob") {
 			t.Errorf("ann gets %q", got)
 		}

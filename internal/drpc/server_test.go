@@ -32,21 +32,14 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func must(tb testing.TB, errs ...error) {
-	tb.Helper()
-	if err := errors.Join(errs...); err != nil {
-		tb.Fatal(err)
-	}
-}
-
 func configOf(tb testing.TB, conf config.Conf) Config {
 	tb.Helper()
 	defaults, err := config.Builtin()
-	must(tb, err)
+	testbed.Must(tb, err)
 	conf = config.Merge(defaults, conf)
 	cfg, err := ConfigFrom(conf)
-	must(tb, err)
-	must(tb, cfg.Protect(conf, "", nil, nil))
+	testbed.Must(tb, err)
+	testbed.Must(tb, cfg.Protect(conf, "", nil, nil))
 	return cfg
 }
 
@@ -63,7 +56,7 @@ func start(tb testing.TB, conf config.Conf, changes ...func(*Server)) *bed {
 	cfg := configOf(tb, conf)
 	cfg.Port, cfg.InvocationsPort, cfg.HTTP.Port, cfg.HTTP.TLSPort, cfg.HTTP.Timeout = 0, 0, min(cfg.HTTP.Port, 0), 0, time.Hour
 	listeners, err := cfg.Listen(tb.Context(), "127.0.0.1", nil)
-	must(tb, err)
+	testbed.Must(tb, err)
 	s := New(cfg, Deps{Listeners: listeners, Log: zap.NewNop()})
 	s.writeTimeout, s.grace = time.Hour, time.Minute
 	for _, change := range changes {
@@ -85,7 +78,7 @@ func start(tb testing.TB, conf config.Conf, changes ...func(*Server)) *bed {
 func (b *bed) dial(l net.Listener) *rpc.Client {
 	b.tb.Helper()
 	conn, err := rpc.Dial(b.tb.Context(), l.Addr().String(), rpc.ClientConfig{ConnectTimeout: time.Minute})
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	b.tb.Cleanup(func() { _ = conn.Close() })
 	return conn
 }
@@ -247,12 +240,12 @@ func TestTheLargestArgumentsReachTheTopology(t *testing.T) {
 func TestHTTPSWithALogin(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	must(t, sites.NewIdentity(dir, "drpc"))
+	testbed.Must(t, sites.NewIdentity(dir, "drpc"))
 	certificateFile, keyFile := sites.Files(dir, "drpc")
 	certificate, err := os.ReadFile(certificateFile)
 	key, err2 := os.ReadFile(keyFile)
 	store := filepath.Join(dir, "store.pem")
-	must(t, err, err2, os.WriteFile(store, slices.Concat(key, certificate), 0o600))
+	testbed.Must(t, err, err2, os.WriteFile(store, slices.Concat(key, certificate), 0o600))
 	conf := config.Conf{config.DrpcHttpsPort: 1, config.DrpcHttpsKeystorePath: store}
 	b := start(t, conf)
 	b.serve()
@@ -268,7 +261,7 @@ func TestHTTPSWithALogin(t *testing.T) {
 func TestUnsupportedProtectionsAreRefused(t *testing.T) {
 	t.Parallel()
 	defaults, err := config.Builtin()
-	must(t, err)
+	testbed.Must(t, err)
 	for _, key := range []string{
 		config.DrpcThriftTransport, config.DrpcInvocationsThriftTransport, config.StormThriftTransport,
 		config.DrpcHttpCredsPlugin, config.DrpcHttpFilter,

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestDoAsUser(t *testing.T) {
@@ -47,6 +48,6 @@ func TestDoAsUser(t *testing.T) {
 
 	serveConf(t, config.Merge(conf, config.Conf{config.NimbusImpersonationAuthorizer: "com.example.Own"})).expect("works only if", admin, "doAsUser: bob")
 	drpc, err := ForDRPC(config.Merge(conf, config.Conf{config.DrpcHttpPort: int64(0), config.DrpcHttpFilter: proxyFilter, config.DrpcHttpFilterParams: params}))
-	must(t, err)
+	testbed.Must(t, err)
 	serve(t, drpc, nil, tellCaller).expect("allows no impersonation", admin, "doAsUser: bob")
 }

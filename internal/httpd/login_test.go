@@ -25,6 +25,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const security = "org.apache.storm.security.auth."
@@ -32,7 +33,7 @@ const security = "org.apache.storm.security.auth."
 func serveConf(t *testing.T, conf config.Conf) *bed {
 	t.Helper()
 	cfg, err := ForLogviewer(config.Merge(config.Conf{config.StormGroupMappingService: security + "FixedGroupsMapping"}, conf))
-	must(t, err)
+	testbed.Must(t, err)
 	return serve(t, cfg, nil, tellCaller)
 }
 
@@ -64,7 +65,7 @@ func TestPasswordFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "passwords")
 	set := func(name, password string) {
 		hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
-		must(t, err, os.WriteFile(file+".new", fmt.Appendf(nil, "# users\n%s:$2y%s\n", name, hash[3:]), 0o600), os.Rename(file+".new", file))
+		testbed.Must(t, err, os.WriteFile(file+".new", fmt.Appendf(nil, "# users\n%s:$2y%s\n", name, hash[3:]), 0o600), os.Rename(file+".new", file))
 	}
 	basic := func(pair string) string {
 		return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(pair))
@@ -81,7 +82,7 @@ func TestPasswordFile(t *testing.T) {
 	set("ann", "two")
 	b.expect("401 Unauthorized", basic("ann:one"))
 	b.expect("{ann", basic("ann:two"))
-	must(t, os.Truncate(file, 20))
+	testbed.Must(t, os.Truncate(file, 20))
 	b.expect("cannot read its file", basic("ann:two"))
 }
 
@@ -89,17 +90,17 @@ func TestPasswordFile(t *testing.T) {
 func identity(t *testing.T, name string) (file string, pair tls.Certificate) {
 	t.Helper()
 	public, key, err := ed25519.GenerateKey(rand.Reader)
-	must(t, err)
+	testbed.Must(t, err)
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, key)
-	must(t, err)
+	testbed.Must(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	file = filepath.Join(t.TempDir(), name)
-	must(t, err, os.WriteFile(file+".crt", certificate, 0o600),
+	testbed.Must(t, err, os.WriteFile(file+".crt", certificate, 0o600),
 		os.WriteFile(file, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), certificate...), 0o600))
 	pair, err = tls.LoadX509KeyPair(file, file)
-	must(t, err)
+	testbed.Must(t, err)
 	return file, pair
 }
 
@@ -112,7 +113,7 @@ func TestTLSAndCertificates(t *testing.T) {
 	roots.AddCert(server.Leaf)
 	ask := func(b *bed, shown tls.Certificate) string {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, b.URL(), http.NoBody)
-		must(t, err)
+		testbed.Must(t, err)
 		answer, err := (&http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
 			RootCAs: roots, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &shown, nil },
 		}}).RoundTrip(r)
@@ -120,7 +121,7 @@ func TestTLSAndCertificates(t *testing.T) {
 			return "no handshake"
 		}
 		text, err := io.ReadAll(answer.Body)
-		must(t, err, answer.Body.Close())
+		testbed.Must(t, err, answer.Body.Close())
 		return string(text)
 	}
 	for key, without := range map[string]string{config.LogviewerHttpsNeedClientAuth: "no handshake", config.LogviewerHttpsWantClientAuth: "401"} {
@@ -177,7 +178,7 @@ func TestAuthorizers(t *testing.T) {
 		{"SimpleACL", nil, config.Conf{config.TopologySubmitterUser: "ann", config.TopologySubmitterPrincipal: "CN=user.ann"}, "-yyy"},
 	} {
 		a, err := ReadAuthorizer(config.Merge(c.conf, config.Conf{config.NimbusAuthorizer: security + "authorizer." + c.class + "Authorizer"}), nil)
-		must(t, err)
+		testbed.Must(t, err)
 		for i, right := range []Right{Administer, SeeCluster, SeeTopology, ChangeTopology} {
 			if got := a.Permits(t.Context(), ann, right, c.topology); got != (c.want[i] == 'y') {
 				t.Errorf("%+v: right %s is %v", c, right, got)

@@ -28,13 +28,6 @@ const limit = time.Minute
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func must(tb testing.TB, errs ...error) {
-	tb.Helper()
-	if err := errors.Join(errs...); err != nil {
-		tb.Fatal(err)
-	}
-}
-
 type bed struct {
 	Listeners
 	tb testing.TB
@@ -45,7 +38,7 @@ func serve(tb testing.TB, cfg Config, files *fdlimit.Share, handler http.Handler
 	tb.Helper()
 	cfg.Port, cfg.TLSPort = min(cfg.Port, 0), 0
 	l, err := cfg.Listen(tb.Context(), "127.0.0.1")
-	must(tb, err)
+	testbed.Must(tb, err)
 	ended := make(chan error)
 	go func() { ended <- cfg.Serve(tb.Context(), l, cfg.Login.Guard(handler), files, zap.NewNop()) }()
 	tb.Cleanup(func() {
@@ -72,9 +65,9 @@ const (
 func (b *bed) send(text string) net.Conn {
 	b.tb.Helper()
 	conn, err := (&net.Dialer{}).DialContext(b.tb.Context(), "tcp", b.Plain.Addr().String())
-	must(b.tb, err)
+	testbed.Must(b.tb, err)
 	b.tb.Cleanup(func() { _ = conn.Close() })
-	must(b.tb, conn.SetDeadline(time.Now().Add(limit)))
+	testbed.Must(b.tb, conn.SetDeadline(time.Now().Add(limit)))
 	_, _ = io.WriteString(conn, text) // the server may hang up before the end
 	return conn
 }
@@ -86,7 +79,7 @@ func (b *bed) ended(conn net.Conn) string {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		b.tb.Fatalf("the connection is still open after %.100q", got)
 	}
-	must(b.tb, conn.Close())
+	testbed.Must(b.tb, conn.Close())
 	return string(got)
 }
 

@@ -19,6 +19,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 )
 
@@ -43,13 +44,13 @@ func contains(t *testing.T, got string, wants ...string) {
 func TestCurlNegotiates(t *testing.T) {
 	t.Parallel()
 	k, secret := kdctest.Start(t), filepath.Join(t.TempDir(), "secret")
-	must(t, os.WriteFile(secret, []byte("a secret that both have\n"), 0o600))
+	testbed.Must(t, os.WriteFile(secret, []byte("a secret that both have\n"), 0o600))
 	keytab, ann := k.Keytab(t, "HTTP/localhost"), k.Cache(t, "ann/admin")
 	curl := func(b *bed, cache string, args ...string) string {
 		cmd := exec.CommandContext(t.Context(), "curl", append(args, "-sSv", "--noproxy", "*", strings.Replace(b.URL(), "127.0.0.1", "localhost", 1))...)
 		cmd.Env = append(k.Env(), "KRB5CCNAME=FILE:"+cache)
 		out, err := cmd.CombinedOutput()
-		must(t, err)
+		testbed.Must(t, err)
 		return string(out)
 	}
 	var b *bed
@@ -59,7 +60,7 @@ func TestCurlNegotiates(t *testing.T) {
 			"config.prefix": "p", "p.type": "kerberos", "p.kerberos.principal": principal, "p.kerberos.keytab": keytab, "p.signature.secret.file": secret,
 			"p.kerberos.name.rules": "RULE:[2:$2-$1](admin-.*) RULE:[1:$1](bob)", "p.token.validty": "1",
 		}))
-		must(t, err)
+		testbed.Must(t, err)
 		contains(t, strings.Join(cfg.Login.warnings, ""), `"p.token.validty" has no effect`)
 		b = serve(t, cfg, nil, tellCaller)
 		const caller = "{admin-ann ann/admin@GUST.TEST []}"
@@ -76,7 +77,7 @@ func TestCurlNegotiates(t *testing.T) {
 	// Hadoop's signatures name a servlet class that Storm's libraries lack, and that the cookie does not need.
 	classes := t.TempDir()
 	stub, classPath := filepath.Join(classes, "ServletContext.java"), classes+":"+os.Getenv("GUST_STORM_STOCK")+"/lib/*"
-	must(t, os.WriteFile(stub, []byte("package javax.servlet; public interface ServletContext {}"), 0o600))
+	testbed.Must(t, os.WriteFile(stub, []byte("package javax.servlet; public interface ServletContext {}"), 0o600))
 	out, err := exec.CommandContext(t.Context(), "javac", "-proc:none", "-d", classes, "-cp", classPath, stub, "testdata/Cookie.java").CombinedOutput()
 	if err == nil {
 		out, err = exec.CommandContext(t.Context(), "java", "-Xmx128m", "-cp", classPath, "Cookie", secret, cookie).CombinedOutput()
@@ -95,14 +96,14 @@ func TestNegotiator(t *testing.T) {
 	conf := config.Merge(kerberosConf(k, map[string]any{"type": "kerberos", "kerberos.principal": "*", "kerberos.keytab": keytab}),
 		config.Conf{config.NimbusAdmins: []any{"storm"}})
 	cfg, err := ForLogviewer(conf)
-	must(t, err)
+	testbed.Must(t, err)
 	logviewer := httptest.NewServer(Secret("").Guard(cfg.Login, "localhost", http.HandlerFunc(tellCaller)))
 	defer logviewer.Close()
 	plain := httptest.NewServer(cfg.Login.Guard(http.HandlerFunc(tellCaller))) // like Storm's, it would ignore the user
 	defer plain.Close()
 	as := func(principal string) *Negotiator {
 		path := filepath.Join(t.TempDir(), "jaas.conf")
-		must(t, os.WriteFile(path, []byte(`StormClient { Krb5LoginModule required useKeyTab=true keyTab="`+k.Keytab(t, principal)+`"; };`), 0o600))
+		testbed.Must(t, os.WriteFile(path, []byte(`StormClient { Krb5LoginModule required useKeyTab=true keyTab="`+k.Keytab(t, principal)+`"; };`), 0o600))
 		return UINegotiator(config.Merge(conf, config.Conf{config.JavaSecurityAuthLoginConfig: path}))
 	}
 	ask := func(n *Negotiator, server *httptest.Server, onBehalfOf Caller) string {
@@ -110,9 +111,9 @@ func TestNegotiator(t *testing.T) {
 		if errors.Is(err, ErrNegotiate) {
 			return err.Error()
 		}
-		must(t, err)
+		testbed.Must(t, err)
 		text, err := io.ReadAll(answer.Body)
-		must(t, err, answer.Body.Close())
+		testbed.Must(t, err, answer.Body.Close())
 		return string(text)
 	}
 	ui, bob, ann := as("storm"), as("bob"), Caller{Name: "ann", Principal: "ann@GUST.TEST"}
@@ -123,6 +124,6 @@ func TestNegotiator(t *testing.T) {
 	contains(t, ask(UINegotiator(conf), logviewer, ann), "no Kerberos login in the section StormClient")
 
 	k.Rotate(t, keytab, "HTTP/127.0.0.1")
-	must(t, k.Admin("ktremove -k "+keytab+" HTTP/127.0.0.1 old"))
+	testbed.Must(t, k.Admin("ktremove -k "+keytab+" HTTP/127.0.0.1 old"))
 	contains(t, ask(bob, logviewer, Caller{}), "{bob bob@GUST.TEST []}")
 }

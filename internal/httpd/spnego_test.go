@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestCookie(t *testing.T) {
@@ -18,7 +20,7 @@ func TestCookie(t *testing.T) {
 		c, err := readCookies(&filterParams{unread: map[string]any{
 			"token.validity": 100, "token.max-inactive-interval": "60", "cookie.domain": "example.com", "cookie.persistent": "True",
 		}})
-		must(t, err)
+		testbed.Must(t, err)
 		return c
 	}
 	c, now := settings(), time.Now()

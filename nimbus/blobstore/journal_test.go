@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // crashed returns a store's directory after the worst possible machine crash, in which the journaled blobs have lost their own
@@ -192,7 +194,8 @@ func TestJournalBeginsAgain(t *testing.T) {
 			t.Fatalf("journal of %d bytes", s.journal.size)
 		}
 	}
-	if must(t, s.Trim()); s.journal.size != int64(len(journalHead)) {
+	testbed.Must(t, s.Trim())
+	if s.journal.size != int64(len(journalHead)) {
 		t.Fatalf("trimmed journal of %d bytes", s.journal.size)
 	}
 	if got := len(open(t, s.dir).Keys()); got != 11 {

@@ -59,16 +59,16 @@ func TestAFailedSyncDoesNotEmptyTheJournalOfUnwrittenBlobs(t *testing.T) {
 	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}}
 	content := strings.Repeat("kept", 64<<10)
 	s := open(t, dir)
-	must(t, s.Put(t.Context(), Content{Key: "kept", Meta: meta, Data: []byte(content)}, Content{Key: "deleted", Meta: meta, Data: []byte("x")}))
-	must(t, s.Delete("deleted"))
+	testbed.Must(t, s.Put(t.Context(), Content{Key: "kept", Meta: meta, Data: []byte(content)}, Content{Key: "deleted", Meta: meta, Data: []byte("x")}))
+	testbed.Must(t, s.Delete("deleted"))
 	repair := disk.FailSyncs()
-	must(t, s.rewriteJournaled()) // FailSyncs has synced the files, so this leaves them as the Put did.
+	testbed.Must(t, s.rewriteJournaled()) // FailSyncs has synced the files, so this leaves them as the Put did.
 	if s.renewJournal() == nil {
 		t.Fatal("the sync has not failed")
 	}
 	repair()
-	must(t, s.renewJournal())
-	must(t, s.journal.file.Close())
+	testbed.Must(t, s.renewJournal())
+	testbed.Must(t, s.journal.file.Close())
 	disk.Remount()
 
 	s = open(t, dir)

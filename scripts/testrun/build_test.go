@@ -16,7 +16,7 @@ import (
 func TestEachJobOfABatchRunsItsOwnBinary(t *testing.T) {
 	testbed.Long(t)
 	t.Chdir(t.TempDir())
-	must(t, os.WriteFile("go.mod", []byte("module "+modulePath), 0o600))
+	testbed.Must(t, os.WriteFile("go.mod", []byte("module "+modulePath), 0o600))
 	binaries := t.TempDir()
 	var jobs []job
 	for _, dir := range []string{"a/one", "a/two", "b/one", "b/two"} {
@@ -25,7 +25,7 @@ func TestEachJobOfABatchRunsItsOwnBinary(t *testing.T) {
 			body = "missing()"
 		}
 		source := "package p\nimport \"testing\"\nfunc TestP(t *testing.T) { " + body + " }\n"
-		must(t, os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "p_test.go"), []byte(source), 0o600))
+		testbed.Must(t, os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "p_test.go"), []byte(source), 0o600))
 		p := goPackage{module: ".", dir: dir, quick: map[string]bool{}}
 		p.addTests(source)
 		jobs = append(jobs, p.testJobs(tierQuick, binaries)...)
@@ -34,7 +34,7 @@ func TestEachJobOfABatchRunsItsOwnBinary(t *testing.T) {
 	for _, j := range jobs {
 		r := j.run(t.Context(), t.TempDir())
 		log, err := os.ReadFile(r.log)
-		must(t, err)
+		testbed.Must(t, err)
 		broken := j.name == "b/two"
 		want := "this is " + j.name
 		if broken {

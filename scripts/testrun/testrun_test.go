@@ -32,13 +32,6 @@ func TestARunGoesOnAfterAFailureAndSaysWhy(t *testing.T) {
 	}
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // A real test binary runs once. Then each file is changed in turn.
 func TestAPassLastsUntilAnInputChanges(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -56,42 +49,42 @@ func TestAPassLastsUntilAnInputChanges(t *testing.T) {
 	}
 	var names []string
 	for name, text := range files {
-		must(t, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o600))
+		testbed.Must(t, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o600))
 		names = append(names, name)
 	}
 	all, err := listPackages(t.Context(), nil)
-	must(t, err)
+	testbed.Must(t, err)
 	j := all["p"].testJobs(tierQuick, t.TempDir())[0]
 	logs := t.TempDir()
 	open := func() *records {
 		r, err := openRecords(logs, newCheckout(names, all))
-		must(t, err)
+		testbed.Must(t, err)
 		return r
 	}
 	first, passed := open(), j.run(t.Context(), logs)
-	must(t, passed.err, first.note(passed))
+	testbed.Must(t, passed.err, first.note(passed))
 	for name, text := range files {
-		must(t, os.WriteFile(name, []byte(text+"\n"), 0o600))
+		testbed.Must(t, os.WriteFile(name, []byte(text+"\n"), 0o600))
 		matters := slices.Contains([]string{"go.mod", "used/a.go", "docs/read.md", "p/testdata/data", "p/p_test.go", "part/lib/a.jar"}, name)
 		if _, current := open().last(j); current == matters {
 			t.Errorf("after a change of %s, the pass is current: %t", name, current)
 		}
-		must(t, os.WriteFile(name, []byte(text), 0o600))
+		testbed.Must(t, os.WriteFile(name, []byte(text), 0o600))
 	}
 	t.Setenv("SETTING", "other")
 	var out strings.Builder
 	report := newReport(&out)
 	last, current := open().last(j)
 	report.skipped(j.name, last, current)
-	must(t, report.verdict(false))
+	testbed.Must(t, report.verdict(false))
 	if !strings.Contains(out.String(), "NOT with these inputs") || !strings.Contains(out.String(), "LEFT OUT: needs root\n     p TestP\n") {
 		t.Errorf("a resumed run prints:\n%s", &out)
 	}
-	must(t, first.note(passed))
+	testbed.Must(t, first.note(passed))
 	if _, current := open().last(j); current {
 		t.Error("a pass is kept although its inputs were written during the run")
 	}
-	must(t, open().note(result{job: j, err: os.ErrInvalid}))
+	testbed.Must(t, open().note(result{job: j, err: os.ErrInvalid}))
 	if last, _ := open().last(j); last.Passed {
 		t.Error("a failure does not replace a pass")
 	}
@@ -141,9 +134,9 @@ func TestOnlyRunningCountsTowardsTheTimeout(t *testing.T) {
 	t.Parallel()
 	var cause error
 	r := running{events: filepath.Join(t.TempDir(), "events"), began: time.Now(), expire: func(err error) { cause = err }}
-	must(t, os.WriteFile(r.events, []byte("wait 2\n"), 0o600))
+	testbed.Must(t, os.WriteFile(r.events, []byte("wait 2\n"), 0o600))
 	r.update(r.began, r.began.Add(time.Hour), time.Minute)
-	must(t, cause)
+	testbed.Must(t, cause)
 	runAll(t.Context(), []job{{name: "hangs", argv: []string{"sleep", "600"}}}, t.TempDir(), 1, 0, func(r result) { cause = r.err })
 	if !errors.Is(cause, errHangs) {
 		t.Errorf("a job that hangs ends with %v", cause)

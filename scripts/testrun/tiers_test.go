@@ -55,7 +55,7 @@ func TestAPatternThatMatchesNothingIsAnError(t *testing.T) {
 func planned(t *testing.T, tier tier) map[string]int {
 	t.Helper()
 	listed, err := listPackages(t.Context(), tier.tags())
-	must(t, err, listed.checkPatterns(racedInCI()))
+	testbed.Must(t, err, listed.checkPatterns(racedInCI()))
 	runs := map[string]int{}
 	logs := map[string]bool{}
 	for _, j := range plan(listed, tier, t.TempDir()) {
@@ -123,7 +123,7 @@ func TestTiers(t *testing.T) {
 		expect("make test-all", all, strings.TrimSuffix(name, ", long")) // It runs all Java tests as one job.
 	}
 	untagged, err := listPackages(t.Context(), nil)
-	must(t, err)
+	testbed.Must(t, err)
 	for dir, p := range untagged {
 		for _, test := range p.tests {
 			expect("make ci", ci, dir+" "+test)
@@ -136,13 +136,13 @@ func TestTheWorkflowRunsAllOfCI(t *testing.T) {
 	testbed.Long(t)
 	t.Chdir("../..")
 	listed, err := listPackages(t.Context(), nil)
-	must(t, err)
+	testbed.Must(t, err)
 	used := map[string]bool{}
 	for _, j := range plan(listed, tierRest, t.TempDir()) {
 		used[j.area] = true
 	}
 	workflow, err := os.ReadFile(".github/workflows/test.yml")
-	must(t, err)
+	testbed.Must(t, err)
 	for _, want := range []string{
 		"run: make test\n",
 		"run: make test-rest AREA=${{ matrix.area }}\n",

@@ -29,16 +29,16 @@ func (s *site) storm(t *testing.T) {
 	t.Helper()
 	s.host.StormHome = t.TempDir()
 	lib := filepath.Join(s.host.StormHome, "lib-worker")
-	must(t, os.Mkdir(lib, 0o755))
+	testbed.Must(t, os.Mkdir(lib, 0o755))
 	for _, name := range []string{"b.jar", "a.jar"} {
-		must(t, os.WriteFile(filepath.Join(lib, name), nil, 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(lib, name), nil, 0o600))
 	}
 }
 
 func (s *site) spec(t *testing.T) archiveSpec {
 	t.Helper()
 	spec, err := newArchiveSpec(s.host)
-	must(t, err)
+	testbed.Must(t, err)
 	return spec
 }
 
@@ -48,7 +48,7 @@ func (s *site) calls(t *testing.T) []string {
 	if os.IsNotExist(err) {
 		return nil
 	}
-	must(t, err)
+	testbed.Must(t, err)
 	return strings.Fields(string(text))
 }
 
@@ -63,11 +63,11 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	}
 	// Leftovers of a crash and old archives go when a new one is made.
 	dir := s.archives.dir()
-	must(t, os.Mkdir(filepath.Join(dir, localstate.TempPrefix+"x"), 0o755))
+	testbed.Must(t, os.Mkdir(filepath.Join(dir, localstate.TempPrefix+"x"), 0o755))
 	for age := range keepArchives + 2 {
 		old := filepath.Join(dir, fmt.Sprintf("%d.jsa", age))
-		must(t, os.WriteFile(old, nil, 0o600))
-		must(t, os.Chtimes(old, time.Time{}, time.Now().Add(-time.Duration(age+1)*time.Hour)))
+		testbed.Must(t, os.WriteFile(old, nil, 0o600))
+		testbed.Must(t, os.Chtimes(old, time.Time{}, time.Now().Add(-time.Duration(age+1)*time.Hour)))
 	}
 	// A supervisor with a local directory of its own shares it.
 	second := newSite(t, makesArchives, classData, func(c *Config) { c.CacheDir = s.cfg.CacheDir })
@@ -81,7 +81,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	if len(found.Jars) != 2 || found.Jars[0] != filepath.Join(lib, "a.jar") || content(t, found.File) != "archive\n" {
 		t.Errorf("found %+v", found)
 	}
-	must(t, second.archives.provide(t.Context(), second.spec(t))) // waits for whoever still works
+	testbed.Must(t, second.archives.provide(t.Context(), second.spec(t))) // waits for whoever still works
 	if calls := s.calls(t); len(calls) != 2 {
 		t.Errorf("java was called with %v", calls)
 	}
@@ -93,7 +93,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 		t.Errorf("%d files, %v: want lock, the %d youngest old archives and the new one", len(entries), err, keepArchives)
 	}
 	// A jar that changed makes another archive necessary.
-	must(t, os.WriteFile(filepath.Join(lib, "a.jar"), []byte("changed"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(lib, "a.jar"), []byte("changed"), 0o600))
 	if a := s.archives.find(s.host); a != nil {
 		t.Errorf("found %+v for other jars", a)
 	}
@@ -105,9 +105,9 @@ func TestArchiveIsUsedAgain(t *testing.T) {
 	s := newSite(t, makesArchives, classData)
 	s.storm(t)
 	spec := s.spec(t)
-	must(t, s.archives.provide(t.Context(), spec))
+	testbed.Must(t, s.archives.provide(t.Context(), spec))
 	old := time.Now().Add(-time.Hour)
-	must(t, os.Chtimes(s.archives.file(spec), old, old))
+	testbed.Must(t, os.Chtimes(s.archives.file(spec), old, old))
 	if s.archives.find(s.host) == nil {
 		t.Fatal("no archive")
 	}
@@ -148,15 +148,15 @@ func TestArchiveDirectory(t *testing.T) {
 			last := ""
 			for _, f := range test.dirs {
 				last = filepath.Join(dir, f.path)
-				must(t, os.Mkdir(last, 0o750))
-				must(t, os.Chmod(last, f.mode)) // whatever the umask
+				testbed.Must(t, os.Mkdir(last, 0o750))
+				testbed.Must(t, os.Chmod(last, f.mode)) // whatever the umask
 			}
 			if test.link != "" {
-				must(t, os.Symlink(last, filepath.Join(dir, test.link)))
+				testbed.Must(t, os.Symlink(last, filepath.Join(dir, test.link)))
 			}
 			if test.owner != 0 {
 				testbed.NeedRoot(t, "to give files to another user")
-				must(t, os.Chown(last, test.owner, test.owner))
+				testbed.Must(t, os.Chown(last, test.owner, test.owner))
 			}
 			cache := filepath.Join(dir, test.cache)
 			s := newSite(t, "", classData, func(c *Config) { c.CacheDir = cache })
@@ -195,7 +195,7 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			spec := s.spec(t)
 			often.Until(t, "the failure", func() bool { return exists(s.archives.failed(spec)) })
 			calls := len(s.calls(t))
-			must(t, s.archives.provide(t.Context(), spec))
+			testbed.Must(t, s.archives.provide(t.Context(), spec))
 			if a := s.archives.find(s.host); a != nil || len(s.archives.wanted) != 0 || len(s.calls(t)) != calls {
 				t.Errorf("tried again: %+v", a)
 			}
@@ -203,7 +203,7 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 				t.Errorf("remembered %q", text)
 			}
 			// The failure expires, because a full disk may have caused it.
-			must(t, os.Chtimes(s.archives.failed(spec), time.Time{}, time.Now().Add(-archiveRetry)))
+			testbed.Must(t, os.Chtimes(s.archives.failed(spec), time.Time{}, time.Now().Add(-archiveRetry)))
 			s.archives.find(s.host)
 			often.Until(t, "another try", func() bool { return len(s.calls(t)) > calls })
 		})
@@ -275,7 +275,7 @@ func TestArchiveOfStorm(t *testing.T) {
 	s.host.StormHome, s.host.JavaHome = stormHome(t), os.Getenv("JAVA_HOME")
 	s.cfg.Environ = os.Environ()
 	spec := s.spec(t)
-	must(t, s.archives.provide(t.Context(), spec))
+	testbed.Must(t, s.archives.provide(t.Context(), spec))
 	found := s.archives.find(s.host)
 	if found == nil {
 		t.Fatal("no archive was made")

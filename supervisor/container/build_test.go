@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -24,7 +25,7 @@ import (
 func recorded(t *testing.T) Command {
 	t.Helper()
 	conf, err := config.Builtin()
-	must(t, err)
+	testbed.Must(t, err)
 	conf[config.WorkerProfilerEnabled], conf[config.WorkerProfilerChildopts] = true, "-Dprof=1"
 	heap, offHeap := 384.0, 0.0
 	return Command{
@@ -51,7 +52,7 @@ func recorded(t *testing.T) Command {
 func build(t *testing.T, cmd Command) *Invocation {
 	t.Helper()
 	invocation, err := cmd.Build()
-	must(t, err)
+	testbed.Must(t, err)
 	return invocation
 }
 
@@ -173,16 +174,16 @@ func TestConfDirCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			from := t.TempDir()
-			must(t, os.WriteFile(filepath.Join(from, "storm.yaml"), []byte(c.text), 0o600))
-			must(t, os.WriteFile(filepath.Join(from, "jaas.conf"), []byte("x"), 0o600))
+			testbed.Must(t, os.WriteFile(filepath.Join(from, "storm.yaml"), []byte(c.text), 0o600))
+			testbed.Must(t, os.WriteFile(filepath.Join(from, "jaas.conf"), []byte("x"), 0o600))
 			layout := localstate.Layout{Local: t.TempDir()}
 			host := Host{ConfDir: from, StormVersion: "2.4.0", Intervals: map[string]int{"task.refresh.poll.secs": 1}}
 			for range 2 {
 				host.ConfDir = from
-				must(t, useConfDirCopy(layout, &host, false))
+				testbed.Must(t, useConfDirCopy(layout, &host, false))
 			}
 			var got map[string]any
-			must(t, yaml.Unmarshal([]byte(content(t, host.ConfDir, "storm.yaml")), &got))
+			testbed.Must(t, yaml.Unmarshal([]byte(content(t, host.ConfDir, "storm.yaml")), &got))
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Error(diff)
 			}
@@ -209,9 +210,9 @@ func TestHomeVersion(t *testing.T) {
 	if v, err := HomeVersion(home); err == nil {
 		t.Errorf("version %q of nothing", v)
 	}
-	must(t, os.Mkdir(filepath.Join(home, "lib-worker"), 0o755))
+	testbed.Must(t, os.Mkdir(filepath.Join(home, "lib-worker"), 0o755))
 	jar := filepath.Join(home, "lib-worker", "storm-client-2.8.3.jar")
-	must(t, os.WriteFile(jar, nil, 0o600))
+	testbed.Must(t, os.WriteFile(jar, nil, 0o600))
 	if v, err := HomeVersion(home); v != "2.8.3" || err != nil {
 		t.Errorf("HomeVersion() = %q, %v", v, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -31,15 +32,15 @@ func TestWorkersGetTheNamedConfFile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join(t.TempDir(), "gust.yaml")
-			must(t, os.WriteFile(file, []byte(c.text), 0o600))
+			testbed.Must(t, os.WriteFile(file, []byte(c.text), 0o600))
 			host := Host{
 				StormVersion: c.version, StormConfFile: file, ConfDir: filepath.Join(t.TempDir(), "missing"), Intervals: map[string]int{config.TaskRefreshPollSecs: 1},
 			}
-			must(t, useConfDirCopy(localstate.Layout{Local: t.TempDir()}, &host, c.otherUsers))
+			testbed.Must(t, useConfDirCopy(localstate.Layout{Local: t.TempDir()}, &host, c.otherUsers))
 			text, err := os.ReadFile(host.StormConfFile)
-			must(t, err)
+			testbed.Must(t, err)
 			conf, err := config.ParseYAML(text)
-			must(t, err)
+			testbed.Must(t, err)
 			if (host.StormConfFile != file) != c.copied || isWide(text) || len(conf) == 0 || conf.Int(config.NimbusThriftPort, 0) != c.port ||
 				c.otherUsers && strings.Contains(string(text), "secret") {
 				t.Errorf("the worker reads %s:\n%s", host.StormConfFile, text)

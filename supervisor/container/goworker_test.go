@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -22,7 +23,7 @@ import (
 func (s *site) goCommand(t *testing.T, script string) Command {
 	t.Helper()
 	cmd := s.command()
-	must(t, os.WriteFile(filepath.Join(cmd.Topology.Dir, goSubcommand), []byte(script), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(cmd.Topology.Dir, goSubcommand), []byte(script), 0o600))
 	cmd.Program, cmd.Topology.Links = "/bin/sh", []string{goSubcommand}
 	heap := 100.5
 	cmd.Resources = &storm.WorkerResources{MemOnHeap: &heap}
@@ -50,7 +51,7 @@ func TestGoWorkerIsStartedAsJava(t *testing.T) {
 	}
 	path := s.layout.GoWorker(w.ID())
 	got, err := localstate.ReadGoWorker(path)
-	must(t, err)
+	testbed.Must(t, err)
 	want := localstate.GoWorker{
 		Conf:    config.Conf{"some.password": "x", config.StormLocalHostname: "me", config.TaskRefreshPollSecs: int64(2)},
 		Private: []string{config.StormLocalHostname}, LocalDir: s.layout.Local, Artifacts: s.layout.Artifacts, MemoryMB: 101,
@@ -59,7 +60,7 @@ func TestGoWorkerIsStartedAsJava(t *testing.T) {
 		t.Error(diff)
 	}
 	info, err := os.Stat(path)
-	must(t, err)
+	testbed.Must(t, err)
 	if info.Mode().Perm() != 0o600 {
 		t.Errorf("its settings have mode %v", info.Mode())
 	}
@@ -105,7 +106,7 @@ func TestGoWorkerIsAdopted(t *testing.T) {
 	next := s.again(t)
 	next.run(t)
 	adopted, err := next.Adopt(w.ID())
-	must(t, err)
+	testbed.Must(t, err)
 	if adopted.Pid() != w.Pid() {
 		t.Fatalf("process %d was adopted, not %d", adopted.Pid(), w.Pid())
 	}
@@ -114,7 +115,7 @@ func TestGoWorkerIsAdopted(t *testing.T) {
 		t.Error("a process is left")
 	}
 	awaitDone(t, adopted)
-	must(t, adopted.CleanUp())
+	testbed.Must(t, adopted.CleanUp())
 }
 
 // The worker's children are left to it: they get no signal while it may still end them itself.

@@ -49,10 +49,10 @@ func newSiteIn(t *testing.T, dir, script string, change ...func(*Config)) *site 
 	t.Helper()
 	layout := localstate.Layout{Local: filepath.Join(dir, "local"), Artifacts: filepath.Join(dir, "logs", "workers-artifacts")}
 	java := filepath.Join(dir, "jdk", "bin", "java")
-	must(t, os.MkdirAll(filepath.Dir(java), 0o755))
-	must(t, testbed.WriteProgram(java, []byte("#!/bin/sh\n"+script+"\n")))
+	testbed.Must(t, os.MkdirAll(filepath.Dir(java), 0o755))
+	testbed.Must(t, testbed.WriteProgram(java, []byte("#!/bin/sh\n"+script+"\n")))
 	topology := layout.Topology("wc-1-1")
-	must(t, os.MkdirAll(filepath.Join(topology, "resources"), 0o755))
+	testbed.Must(t, os.MkdirAll(filepath.Join(topology, "resources"), 0o755))
 	cfg := Config{Layout: layout, Environ: []string{"PATH=" + os.Getenv("PATH"), "HOME=/nowhere"}, OutputEvery: 5 * time.Millisecond, CacheDir: filepath.Join(dir, "cache")}
 	for _, c := range change {
 		c(&cfg)
@@ -82,7 +82,7 @@ func (s *site) run(t *testing.T) (stop func()) {
 		if !stopped {
 			stopped = true
 			cancel()
-			must(t, <-ended)
+			testbed.Must(t, <-ended)
 		}
 	}
 	t.Cleanup(stop)
@@ -107,7 +107,7 @@ func (s *site) launch(t *testing.T, cmd Command) *Worker {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
-		must(t, w.Kill(ctx, 0))
+		testbed.Must(t, w.Kill(ctx, 0))
 	})
 	return w
 }
@@ -149,17 +149,10 @@ func runs(pid int) bool {
 	return err == nil && !s.dead
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func content(t *testing.T, elements ...string) string {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(elements...))
-	must(t, err)
+	testbed.Must(t, err)
 	return string(data)
 }
 

@@ -24,7 +24,7 @@ func TestAJavaWorkerLogsNoPassword(t *testing.T) {
 	testbed.NeedProgram(t, "javac", "make setup")
 	cmd.Host.Conf[config.StormMessagingNettyTlsKeystorePassword] = "sesame"
 	_, invocation, _, err := s.resolve(&cmd)
-	must(t, err)
+	testbed.Must(t, err)
 	args := []string{"-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", invocation.Args[slices.Index(invocation.Args, "-cp")+1], "testdata/LogConf.java"}
 	for _, key := range regexp.MustCompile(`= "([\w.]+\.(?:password|secret|payload))"`).FindAllStringSubmatch(content(t, "../../config", "keys_gen.go"), -1) {
 		args = append(args, key[1])

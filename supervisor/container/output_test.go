@@ -11,17 +11,19 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func unzipped(t *testing.T, path string) string {
 	t.Helper()
 	f, err := os.Open(path)
-	must(t, err)
+	testbed.Must(t, err)
 	defer f.Close() //nolint:errcheck // only read
 	z, err := gzip.NewReader(f)
-	must(t, err)
+	testbed.Must(t, err)
 	text, err := io.ReadAll(z)
-	must(t, err)
+	testbed.Must(t, err)
 	return string(text)
 }
 
@@ -31,19 +33,19 @@ func TestRotate(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "real.out")
 	link := filepath.Join(dir, "link.out")
-	must(t, os.Symlink(path, link))
-	must(t, rotate(path, 10, 2)) // no file is no error
+	testbed.Must(t, os.Symlink(path, link))
+	testbed.Must(t, rotate(path, 10, 2)) // no file is no error
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
-	must(t, err)
+	testbed.Must(t, err)
 	defer f.Close() //nolint:errcheck // the test ends
 	for _, part := range []string{"first part", "second part", "third part"} {
 		_, err := f.WriteString(part)
-		must(t, err)
-		must(t, rotate(link, 10, 2))
+		testbed.Must(t, err)
+		testbed.Must(t, rotate(link, 10, 2))
 	}
 	_, err = f.WriteString("small")
-	must(t, err)
-	must(t, rotate(path, 10, 2))
+	testbed.Must(t, err)
+	testbed.Must(t, rotate(path, 10, 2))
 	if c := content(t, path); c != "small" {
 		t.Errorf("the file holds %q", c)
 	}
@@ -60,9 +62,9 @@ func TestRotate(t *testing.T) {
 func TestRotateCannotKeep(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "out")
-	must(t, os.WriteFile(path, []byte(strings.Repeat("x", 100)), 0o600))
-	must(t, os.MkdirAll(path+".1.gz/in the way", 0o755))
-	must(t, os.MkdirAll(path+".2.gz/in the way", 0o755))
+	testbed.Must(t, os.WriteFile(path, []byte(strings.Repeat("x", 100)), 0o600))
+	testbed.Must(t, os.MkdirAll(path+".1.gz/in the way", 0o755))
+	testbed.Must(t, os.MkdirAll(path+".2.gz/in the way", 0o755))
 	if err := rotate(path, 10, 2); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("rotate: %v", err)
 	}

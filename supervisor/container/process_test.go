@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestParseStatus(t *testing.T) {
@@ -36,7 +38,7 @@ func TestParseStatus(t *testing.T) {
 func TestStartTime(t *testing.T) {
 	t.Parallel()
 	me, err := identify(os.Getpid())
-	must(t, err)
+	testbed.Must(t, err)
 	started, err := startTime(me)
 	if err != nil || started.After(time.Now().Add(time.Second)) || time.Since(started) > time.Hour {
 		t.Errorf("this test started at %v, %v", started, err)

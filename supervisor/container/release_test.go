@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -19,7 +20,7 @@ func TestWorkersBesideAStorm3Home(t *testing.T) {
 	t.Parallel()
 	const bridge = "storm.meta.serialization.delegate%3Dorg.apache.storm.serialization.GzipBridgeThriftSerializationDelegate"
 	own := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(own, "storm.yaml"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(own, "storm.yaml"), nil, 0o600))
 	layout := localstate.Layout{Local: t.TempDir()}
 	for version, want := range map[string]struct{ java, path, options string }{
 		"3.1.0": {"/jdk", "/state.jar:/storm/extlib/*:/conf", "i%3D1"},
@@ -38,7 +39,7 @@ func TestWorkersBesideAStorm3Home(t *testing.T) {
 				config.GustWorkerJavaHomeMap:               map[string]any{"1.2.4": "/jdk8", "2.4.0": "/jdk11"},
 			},
 		}}
-		must(t, provideConf(layout, &cmd, false))
+		testbed.Must(t, provideConf(layout, &cmd, false))
 		got := build(t, cmd)
 		path := strings.TrimSuffix(got.Args[slices.Index(got.Args, "-cp")+1], ":/t/stormjar.jar")
 		if options := option(got.Args, "-Dstorm.options="); got.Path != want.java+"/bin/java" || path != want.path || options != want.options {

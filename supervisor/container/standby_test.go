@@ -37,7 +37,7 @@ exec sleep 1000`
 func (s *site) prepare(t *testing.T, cmd Command) (*StandbyJVM, <-chan bool) {
 	t.Helper()
 	standby, err := s.Prepare(cmd)
-	must(t, err)
+	testbed.Must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	stages, ended := make(chan Stage, 2), make(chan bool, 1)
 	go func() { ended <- standby.Listen(ctx, func(stage Stage) { stages <- stage }) }()
@@ -45,7 +45,7 @@ func (s *site) prepare(t *testing.T, cmd Command) (*StandbyJVM, <-chan bool) {
 		cancel()
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
-		must(t, standby.Discard(ctx))
+		testbed.Must(t, standby.Discard(ctx))
 		<-standby.quiet
 	})
 	for _, want := range []Stage{Up, Warm} {
@@ -67,9 +67,9 @@ func TestStandbyJVMBecomesWorker(t *testing.T) {
 	s.run(t)
 	cmd := s.command()
 	artifacts := s.layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)
-	must(t, os.MkdirAll(artifacts, 0o755))
+	testbed.Must(t, os.MkdirAll(artifacts, 0o755))
 	for _, name := range []string{"gc.log", "worker.pid", "worker.yaml"} {
-		must(t, os.WriteFile(filepath.Join(artifacts, name), []byte("of the worker before"), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(artifacts, name), []byte("of the worker before"), 0o600))
 	}
 	standby, ended := s.prepare(t, cmd)
 	args := argv(standby.Pid())
@@ -91,7 +91,7 @@ func TestStandbyJVMBecomesWorker(t *testing.T) {
 	}
 
 	w, err := standby.Release()
-	must(t, err)
+	testbed.Must(t, err)
 	if <-ended {
 		t.Error("Listen says that a twin which was released has ended")
 	}
@@ -123,13 +123,13 @@ func TestStandbyJVMBecomesWorker(t *testing.T) {
 		}
 	}
 	own, err := niceness(0)
-	must(t, err)
+	testbed.Must(t, err)
 	if n, err := niceness(w.Pid()); err != nil || n != own {
 		t.Errorf("worker has the niceness %d, not %d: %v", n, own, err)
 	}
 	kill(t, w, 0)
 	awaitDone(t, w)
-	must(t, w.CleanUp())
+	testbed.Must(t, w.CleanUp())
 }
 
 func TestTheExitOfAFormerStandbyJVMIsExplained(t *testing.T) {
@@ -140,9 +140,9 @@ func TestTheExitOfAFormerStandbyJVMIsExplained(t *testing.T) {
 	cmd := s.command()
 	standby, _ := s.prepare(t, cmd)
 	log := filepath.Join(s.layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), logName)
-	must(t, os.WriteFile(log, []byte(died+"a fault of the worker before\n"), 0o600))
+	testbed.Must(t, os.WriteFile(log, []byte(died+"a fault of the worker before\n"), 0o600))
 	w, err := standby.Release()
-	must(t, err)
+	testbed.Must(t, err)
 	awaitDone(t, w)
 	if reason := w.ExitReason(); !strings.Contains(reason, "its own fault") {
 		t.Errorf("the reason is %q", reason)
@@ -156,23 +156,23 @@ func TestStandbyJVMEndsByItself(t *testing.T) {
 		end    func(*testing.T, *StandbyJVM)
 		exit   string
 	}{
-		"Supervisor gone": {standsBy, func(t *testing.T, standby *StandbyJVM) { t.Helper(); must(t, standby.conn.Close()) }, "exited with code 0"},
+		"Supervisor gone": {standsBy, func(t *testing.T, standby *StandbyJVM) { t.Helper(); testbed.Must(t, standby.conn.Close()) }, "exited with code 0"},
 		"Killed": {standsBy, func(t *testing.T, standby *StandbyJVM) {
 			t.Helper()
 			p, err := os.FindProcess(standby.Pid())
-			must(t, err)
-			must(t, p.Kill())
+			testbed.Must(t, err)
+			testbed.Must(t, p.Kill())
 		}, "ended by signal killed"},
 		"Killed, with a child": {"sleep 1000 & printf uw >&0; wait", func(t *testing.T, standby *StandbyJVM) {
 			t.Helper()
 			often.Until(t, "a child", func() bool {
 				members, err := standby.w.members()
-				must(t, err)
+				testbed.Must(t, err)
 				return len(members) == 2
 			})
 			p, err := os.FindProcess(standby.Pid())
-			must(t, err)
-			must(t, p.Kill())
+			testbed.Must(t, err)
+			testbed.Must(t, p.Kill())
 		}, "ended by signal killed"},
 		"Gives up": {"printf uw >&0; sleep 0.2; exit 3", func(*testing.T, *StandbyJVM) {}, "exited with code 3"},
 	} {
@@ -197,15 +197,18 @@ func TestStandbyJVMEndsByItself(t *testing.T) {
 func TestStandbyJVMLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*testing.T, *site, *StandbyJVM){
-		"Discarded": func(t *testing.T, _ *site, standby *StandbyJVM) { t.Helper(); must(t, standby.Discard(t.Context())) },
+		"Discarded": func(t *testing.T, _ *site, standby *StandbyJVM) {
+			t.Helper()
+			testbed.Must(t, standby.Discard(t.Context()))
+		},
 		"Ended as nobody's by the next supervisor": func(t *testing.T, s *site, standby *StandbyJVM) {
 			t.Helper()
 			next := s.again(t)
 			next.run(t)
 			w, err := next.Adopt(standby.ID())
-			must(t, err)
+			testbed.Must(t, err)
 			kill(t, w, 0)
-			must(t, w.CleanUp())
+			testbed.Must(t, w.CleanUp())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -219,7 +222,7 @@ func TestStandbyJVMLeavesNothing(t *testing.T) {
 				t.Error("twin runs")
 			}
 			ids, err := s.ListWorkers()
-			must(t, err)
+			testbed.Must(t, err)
 			if len(ids) > 0 || exists(standbyArtifacts(s.layout, cmd)) {
 				t.Errorf("folders of %v are left, of artifacts: %t", ids, exists(standbyArtifacts(s.layout, cmd)))
 			}
@@ -236,14 +239,14 @@ func TestStandbyJVMIsNotReleased(t *testing.T) {
 	}{
 		"Conf changed": {standsBy, func(t *testing.T, s *site) {
 			t.Helper()
-			must(t, os.MkdirAll(s.host.ConfDir, 0o755))
-			must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte("{}\n"), 0o600))
+			testbed.Must(t, os.MkdirAll(s.host.ConfDir, 0o755))
+			testbed.Must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte("{}\n"), 0o600))
 		}, "storm.yaml has changed"},
 		"Deaf":     {"printf uw >&0; exec sleep 1000", func(*testing.T, *site) {}, os.ErrDeadlineExceeded.Error()},
 		"Gives up": {"printf uw >&0; head -c 1; exit 3", func(*testing.T, *site) {}, "EOF"},
 		"Disk refuses": {standsBy, func(t *testing.T, s *site) {
 			t.Helper()
-			must(t, os.MkdirAll(filepath.Join(s.layout.WorkerArtifacts("wc-1-1", 6700), "worker.yaml", "x"), 0o755))
+			testbed.Must(t, os.MkdirAll(filepath.Join(s.layout.WorkerArtifacts("wc-1-1", 6700), "worker.yaml", "x"), 0o755))
 		}, "worker.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -255,7 +258,7 @@ func TestStandbyJVMIsNotReleased(t *testing.T) {
 			if _, err := standby.Release(); err == nil || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("Release says %v, not %s", err, tc.want)
 			}
-			must(t, standby.Discard(t.Context()))
+			testbed.Must(t, standby.Discard(t.Context()))
 			if runs(standby.Pid()) {
 				t.Error("twin runs")
 			}
@@ -313,7 +316,7 @@ func TestStandbyJVMThatCannotBeStarted(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
 	s.run(t)
-	must(t, os.Chmod(filepath.Join(s.host.JavaHome, "bin", "java"), 0o600))
+	testbed.Must(t, os.Chmod(filepath.Join(s.host.JavaHome, "bin", "java"), 0o600))
 	if _, err := s.Prepare(s.command()); !errors.Is(err, os.ErrPermission) && !errors.Is(err, exec.ErrNotFound) {
 		t.Errorf("Prepare says %v", err)
 	}
@@ -331,19 +334,19 @@ func TestStandbyJVMJarIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
 	path, err := stateJar(s.layout)
-	must(t, err)
+	testbed.Must(t, err)
 	before, err := os.Stat(path)
-	must(t, err)
+	testbed.Must(t, err)
 	again, err := stateJar(s.layout)
-	must(t, err)
+	testbed.Must(t, err)
 	after, err := os.Stat(again)
-	must(t, err)
+	testbed.Must(t, err)
 	if !os.SameFile(before, after) {
 		t.Errorf("%s was written again as %s", path, again)
 	}
-	must(t, os.WriteFile(path, []byte("damaged"), 0o600))
+	testbed.Must(t, os.WriteFile(path, []byte("damaged"), 0o600))
 	_, err = stateJar(s.layout)
-	must(t, err)
+	testbed.Must(t, err)
 	if info, err := os.Stat(path); err != nil || info.Size() != before.Size() {
 		t.Errorf("a damaged jar stays: %v, %v", info, err)
 	}
@@ -356,13 +359,13 @@ func TestStandbyJVMOfStorm(t *testing.T) {
 	home := stormHome(t)
 	s := newSite(t, "")
 	java, err := exec.LookPath("java")
-	must(t, err)
+	testbed.Must(t, err)
 	java, err = filepath.EvalSymlinks(java)
-	must(t, err)
+	testbed.Must(t, err)
 	s.host.JavaHome = filepath.Dir(filepath.Dir(java))
 	s.host.StormHome = home
-	must(t, os.MkdirAll(s.host.ConfDir, 0o755))
-	must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte("{}\n"), 0o600))
+	testbed.Must(t, os.MkdirAll(s.host.ConfDir, 0o755))
+	testbed.Must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte("{}\n"), 0o600))
 	s.run(t)
 	cmd := s.command()
 	cmd.Awaited = true // at a low priority, it would get a hundredth of a processor beside other tests
@@ -370,7 +373,7 @@ func TestStandbyJVMOfStorm(t *testing.T) {
 	standby, _ := s.prepare(t, cmd)
 	artifacts := s.layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)
 	entries, err := os.ReadDir(artifacts)
-	must(t, err)
+	testbed.Must(t, err)
 	for _, entry := range entries {
 		if name := entry.Name(); name != outputName && name != errorName && name != filepath.Base(standbyArtifacts(s.layout, cmd)) {
 			t.Errorf("twin made %s beside the worker's files", name)
@@ -391,7 +394,7 @@ func TestStandbyJVMOfStorm(t *testing.T) {
 		}
 	}
 	w, err := standby.Release()
-	must(t, err)
+	testbed.Must(t, err)
 	awaitDone(t, w)
 	if text := content(t, artifacts, "worker.log"); !strings.Contains(text, "stormconf.ser") {
 		t.Errorf("the worker did not log that it has no topology: %s", text)
@@ -406,7 +409,7 @@ func openFiles(t *testing.T, pid int) []string {
 	t.Helper()
 	dir := filepath.Join("/proc", strconv.Itoa(pid), "fd")
 	entries, err := os.ReadDir(dir)
-	must(t, err)
+	testbed.Must(t, err)
 	var paths []string
 	for _, entry := range entries {
 		if path, err := os.Readlink(filepath.Join(dir, entry.Name())); err == nil {

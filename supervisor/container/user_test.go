@@ -32,13 +32,13 @@ func usersSite(t *testing.T, script string) *site {
 		cfg.Users, cfg.OutputBytes, cfg.Environ = osuser.Users{}, 100, append(cfg.Environ, "VAULT=hush")
 		for _, name := range []string{"nobody", "daemon"} {
 			user, err := osuser.Lookup(name)
-			must(t, err)
+			testbed.Must(t, err)
 			cfg.Users[name] = user
 		}
 	})
-	must(t, os.Mkdir(s.host.ConfDir, 0o700))
+	testbed.Must(t, os.Mkdir(s.host.ConfDir, 0o700))
 	conf := "nimbus.thrift.tls.server.keystore.password: hush\nnimbus.childopts: -Dpassword=hush\ntopology.password: theirs\n"
-	must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte(conf), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte(conf), 0o600))
 	s.run(t)
 	return s
 }
@@ -53,7 +53,7 @@ func TestStandbyJVMOfAUser(t *testing.T) {
 	s := usersSite(t, "(id -un; id -G; env; cat ../../supervisor/worker-conf/storm.yaml) > tmp/seen\n"+standsBy)
 	standby, _ := s.prepare(t, s.commandOf("daemon"))
 	w, err := standby.Release()
-	must(t, err)
+	testbed.Must(t, err)
 	seen := content(t, s.layout.WorkerTmp(w.ID()), "seen")
 	if !strings.HasPrefix(seen, "daemon\n"+strconv.Itoa(w.user.GID)+"\n") || strings.Contains(seen, "hush") || !strings.Contains(seen, "theirs") {
 		t.Errorf("the twin saw:\n%s", seen)
@@ -72,7 +72,7 @@ func TestLaunchesThatNoUserGets(t *testing.T) {
 	refused("root", "gust.supervisor.worker.users")
 	awaitDone(t, s.launch(t, s.commandOf("nobody")))
 	refused("daemon", "6700 belongs to user")
-	must(t, os.Chmod(s.host.JavaHome, 0o700))
+	testbed.Must(t, os.Chmod(s.host.JavaHome, 0o700))
 	refused("nobody", "may not enter")
 }
 
@@ -86,16 +86,16 @@ until [ -e artifacts/worker.log.err.2.gz ]; do seq 100 >&2; sleep 0.01; done
 ln -sfn $roots/.twin-$GUST_WORKER_ID artifacts`)
 	cmd, roots, text := s.commandOf("nobody"), filepath.Join(s.layout.Local, "roots"), strings.Repeat("root's ", 100)
 	standby := filepath.Join(roots, standbyPrefix+cmd.WorkerID)
-	must(t, os.MkdirAll(standby, 0o750))
-	must(t, os.WriteFile(filepath.Join(roots, "file"), []byte(text), 0o600))
-	must(t, localstate.NewHeartbeatWriter(roots).Write(time.Now(), &storm.LSWorkerHeartbeat{}))
+	testbed.Must(t, os.MkdirAll(standby, 0o750))
+	testbed.Must(t, os.WriteFile(filepath.Join(roots, "file"), []byte(text), 0o600))
+	testbed.Must(t, localstate.NewHeartbeatWriter(roots).Write(time.Now(), &storm.LSWorkerHeartbeat{}))
 	w := s.launch(t, cmd)
 	awaitDone(t, w) // its output was checked between the two rotations of its errors
 	if beat, err := w.Heartbeat(); beat != nil || !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("heartbeat %v, %v", beat, err)
 	}
 	kill(t, w, 0)
-	must(t, w.CleanUp())
+	testbed.Must(t, w.CleanUp())
 	if _, err := s.Launch(s.commandOf("nobody")); err == nil {
 		t.Error("the next worker prints into root's file")
 	}
@@ -112,13 +112,13 @@ func TestProcessesOfOthersAreNoWorkers(t *testing.T) {
 	other := exec.Command("sh", "-c", "read line", "-Dworker.id="+w.ID())
 	other.Dir, other.SysProcAttr = s.layout.Local, s.cfg.Users["daemon"].Process()
 	input, err := other.StdinPipe()
-	must(t, errors.Join(err, other.Start()))
+	testbed.Must(t, errors.Join(err, other.Start()))
 	defer func() { _, _ = input.Close(), other.Wait() }()
 	often.Until(t, "its arguments", func() bool { return hasWorkerID(argv(other.Process.Pid), w.ID()) })
-	must(t, os.WriteFile(filepath.Join(s.layout.WorkerPids(w.ID()), strconv.Itoa(other.Process.Pid)), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(s.layout.WorkerPids(w.ID()), strconv.Itoa(other.Process.Pid)), nil, 0o600))
 	for _, want := range []int{w.Pid(), 0} {
 		adopted, err := s.again(t).Adopt(w.ID())
-		must(t, err)
+		testbed.Must(t, err)
 		if adopted.Pid() != want || adopted.User() != w.User() {
 			t.Errorf("adopted process %d of %v, want %d", adopted.Pid(), adopted.User(), want)
 		}

@@ -64,7 +64,7 @@ func TestLaunchLayout(t *testing.T) {
 		t.Errorf("user is %q", u)
 	}
 	var notes map[string]any
-	must(t, yaml.Unmarshal([]byte(content(t, artifacts, "worker.yaml")), &notes))
+	testbed.Must(t, yaml.Unmarshal([]byte(content(t, artifacts, "worker.yaml")), &notes))
 	want := map[string]any{
 		"worker-id": w.ID(), "topology.submitter.user": "alice", "logs.users": []any{"amy", "bob"}, "logs.groups": []any{"devs"},
 		"topology.worker.timeout.secs": 30,
@@ -80,9 +80,9 @@ func TestLaunchLayout(t *testing.T) {
 	}
 	var err error
 	cmd.StateJar, err = stateJar(s.layout)
-	must(t, err)
+	testbed.Must(t, err)
 	invocation, err := cmd.Build()
-	must(t, err)
+	testbed.Must(t, err)
 	if diff := cmp.Diff(strings.Join(invocation.Args, "\n")+"\n", content(t, dir, "args")); diff != "" {
 		t.Errorf("arguments: %s", diff)
 	}
@@ -102,8 +102,8 @@ func TestLaunchLayout(t *testing.T) {
 		t.Error("a running worker's folder was removed")
 	}
 	kill(t, w, 0)
-	must(t, w.CleanUp())
-	must(t, w.CleanUp())
+	testbed.Must(t, w.CleanUp())
+	testbed.Must(t, w.CleanUp())
 	if ids, err := s.ListWorkers(); err != nil || len(ids) != 0 {
 		t.Errorf("ListWorkers() = %v, %v", ids, err)
 	}
@@ -123,8 +123,8 @@ func TestLaunchRefuses(t *testing.T) {
 		"Link": func(c *Command) { c.Topology.Links = []string{"../x"} }, "Java": func(c *Command) { c.Host.JavaHome = "/none" },
 		"NoProgram": func(c *Command) {
 			c.Host.JavaHome = t.TempDir()
-			must(t, os.Mkdir(filepath.Join(c.Host.JavaHome, "bin"), 0o755))
-			must(t, testbed.WriteProgram(filepath.Join(c.Host.JavaHome, "bin", "java"), []byte("garbage")))
+			testbed.Must(t, os.Mkdir(filepath.Join(c.Host.JavaHome, "bin"), 0o755))
+			testbed.Must(t, testbed.WriteProgram(filepath.Join(c.Host.JavaHome, "bin", "java"), []byte("garbage")))
 		},
 		"ClassPath": func(c *Command) { c.Topology.Conf = config.Conf{config.TopologyClasspath: int64(3)} },
 	} {
@@ -219,7 +219,7 @@ func TestKillTakesTheFamily(t *testing.T) {
 					others = append(others, s.awaitPid(t, other, name))
 				}
 				if mainDead {
-					must(t, syscall.Kill(w.Pid(), syscall.SIGKILL))
+					testbed.Must(t, syscall.Kill(w.Pid(), syscall.SIGKILL))
 					awaitDone(t, w)
 				}
 				if adopted {
@@ -228,7 +228,7 @@ func TestKillTakesTheFamily(t *testing.T) {
 					again.run(t)
 					var err error
 					w, err = again.Adopt(w.ID())
-					must(t, err)
+					testbed.Must(t, err)
 				}
 				kill(t, w, 100*time.Millisecond)
 				for _, pid := range pids {
@@ -262,11 +262,11 @@ func TestAdopt(t *testing.T) {
 	again := s.again(t)
 	again.run(t)
 	adopted, err := again.Adopt(w.ID())
-	must(t, err)
+	testbed.Must(t, err)
 	if adopted.Pid() != pid || adopted.ID() != w.ID() {
 		t.Fatalf("adopted pid %d, want %d", adopted.Pid(), pid)
 	}
-	must(t, syscall.Kill(pid, syscall.SIGKILL))
+	testbed.Must(t, syscall.Kill(pid, syscall.SIGKILL))
 	awaitDone(t, adopted)
 	if adopted.Exit() != (Exit{}) || adopted.Exit().String() != "exited" {
 		t.Errorf("Exit() = %v", adopted.Exit())
@@ -275,12 +275,12 @@ func TestAdopt(t *testing.T) {
 	// A child that the worker's shell has forked and that is not sleep yet still looks like the worker.
 	often.Until(t, "nobody to look like the worker", func() bool {
 		gone, err = again.Adopt(w.ID())
-		must(t, err)
+		testbed.Must(t, err)
 		return gone.Pid() == 0
 	})
 	awaitDone(t, gone)
 	kill(t, gone, patience)
-	must(t, gone.CleanUp())
+	testbed.Must(t, gone.CleanUp())
 	for _, bad := range []string{"", "..", "a/b"} {
 		if _, err := again.Adopt(bad); err == nil {
 			t.Errorf("adopted %q", bad)
@@ -298,13 +298,13 @@ func TestRecycledPid(t *testing.T) {
 	pids := s.layout.WorkerPids(w.ID())
 	entry := func(pid int, at time.Time) {
 		path := filepath.Join(pids, strconv.Itoa(pid))
-		must(t, os.WriteFile(path, nil, 0o600))
-		must(t, os.Chtimes(path, at, at))
+		testbed.Must(t, os.WriteFile(path, nil, 0o600))
+		testbed.Must(t, os.Chtimes(path, at, at))
 	}
 	start := func(dir string) *exec.Cmd {
 		c := exec.CommandContext(t.Context(), "sleep", "1000")
 		c.Dir = dir
-		must(t, c.Start())
+		testbed.Must(t, c.Start())
 		t.Cleanup(func() { _ = c.Process.Kill(); _ = c.Wait() })
 		return c
 	}
@@ -314,7 +314,7 @@ func TestRecycledPid(t *testing.T) {
 	entry(late.Process.Pid, time.Now().Add(-time.Hour)) // written down long before that process began
 	entry(child.Process.Pid, time.Now())
 	adopted, err := s.Adopt(w.ID())
-	must(t, err)
+	testbed.Must(t, err)
 	kill(t, adopted, 0)
 	if !runs(elsewhere.Process.Pid) || !runs(late.Process.Pid) {
 		t.Error("a stranger was killed")
@@ -324,7 +324,7 @@ func TestRecycledPid(t *testing.T) {
 	}
 	// A handle made for another process of the same pid does nothing.
 	i, err := identify(elsewhere.Process.Pid)
-	must(t, err)
+	testbed.Must(t, err)
 	i.start--
 	if _, ok := openProcess(i); ok {
 		t.Error("opened a process by the identity of an earlier one")
@@ -337,11 +337,11 @@ func TestAdoptPassesOverTheLogWriter(t *testing.T) {
 	java := filepath.Join(s.host.JavaHome, "bin", "java")
 	id := s.command().WorkerID
 	dir := s.layout.Worker(id)
-	must(t, os.MkdirAll(dir, 0o755))
+	testbed.Must(t, os.MkdirAll(dir, 0o755))
 	// As Storm starts a worker: a log writer of the supervisor's session, which runs the worker as its child.
 	c := exec.CommandContext(t.Context(), java, "x", logWriter, "-Dworker.id="+id, "Worker")
 	c.Dir = dir
-	must(t, c.Start())
+	testbed.Must(t, c.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- c.Wait() }()
 	t.Cleanup(func() { _ = c.Process.Kill() })
@@ -349,7 +349,7 @@ func TestAdoptPassesOverTheLogWriter(t *testing.T) {
 	pid := s.awaitPid(t, w, "pid")
 	s.run(t)
 	adopted, err := s.Adopt(id)
-	must(t, err)
+	testbed.Must(t, err)
 	if adopted.Pid() != pid {
 		t.Errorf("adopted %d, the worker is %d and the log writer %d", adopted.Pid(), pid, c.Process.Pid)
 	}
@@ -369,7 +369,7 @@ func TestHeartbeat(t *testing.T) {
 	if b, err := w.Heartbeat(); b != nil || err != nil {
 		t.Fatalf("Heartbeat() of none = %v, %v", b, err)
 	}
-	must(t, os.CopyFS(s.layout.WorkerHeartbeats(w.ID())+"/", os.DirFS("../../localstate/testdata/stock-2.8.3/heartbeats")))
+	testbed.Must(t, os.CopyFS(s.layout.WorkerHeartbeats(w.ID())+"/", os.DirFS("../../localstate/testdata/stock-2.8.3/heartbeats")))
 	if b, err := w.Heartbeat(); err != nil || b.TopologyID != "rig-1-1796054947" {
 		t.Fatalf("Heartbeat() = %v, %v", b, err)
 	}
@@ -392,7 +392,7 @@ done; echo $$ > pid; exec sleep 1000`,
 		return err == nil && info.Size() < 4096
 	})
 	names, err := filepath.Glob(filepath.Join(artifacts, "worker.log.*"))
-	must(t, err)
+	testbed.Must(t, err)
 	want := []string{"worker.log.err", "worker.log.out", "worker.log.out.1.gz", "worker.log.out.2.gz", "worker.log.out.3.gz"}
 	for i := range names {
 		names[i] = filepath.Base(names[i])

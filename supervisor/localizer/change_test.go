@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -30,7 +31,7 @@ func running(t *testing.T, s *site) (stop func()) {
 	go func() { ended <- s.Run(ctx) }()
 	return func() {
 		cancel()
-		must(t, <-ended)
+		testbed.Must(t, <-ended)
 	}
 }
 
@@ -238,9 +239,9 @@ func TestCleanAboveTheCacheSize(t *testing.T) {
 	files := s.layout.UserFiles(owner)
 	old := time.Now().Add(-time.Hour)
 	for _, name := range []string{"words.txt.2", "words.txt.version"} {
-		must(t, os.Chtimes(filepath.Join(files, name), old, old))
+		testbed.Must(t, os.Chtimes(filepath.Join(files, name), old, old))
 	}
-	must(t, os.Remove(filepath.Join(files, "words.txt.current")))
+	testbed.Must(t, os.Remove(filepath.Join(files, "words.txt.current")))
 	_, topologies := s.unusedTopologies()
 	_, blobs := s.unusedBlobs()
 	s.cfg.CacheBytes = topologies + blobs - 1
@@ -262,11 +263,11 @@ func TestCleanLeavesWhatIsBeingWritten(t *testing.T) {
 	s.localize(t, 1, nil)
 	files := s.layout.UserFiles(owner)
 	fresh, temporary := filepath.Join(files, "stop.words.2"), localstate.TempName(files, "stop.words.version")
-	must(t, errors.Join(os.WriteFile(fresh, []byte("v2"), 0o600), os.WriteFile(temporary, []byte("2"), 0o600)))
+	testbed.Must(t, errors.Join(os.WriteFile(fresh, []byte("v2"), 0o600), os.WriteFile(temporary, []byte("2"), 0o600)))
 	s.mu.Lock()
 	b := s.blobs[filepath.Join(files, "stop.words")]
 	s.mu.Unlock()
-	must(t, b.acquire(t.Context()))
+	testbed.Must(t, b.acquire(t.Context()))
 	s.clean(t.Context())
 	b.release()
 	for _, path := range []string{fresh, temporary} {

@@ -167,7 +167,7 @@ func TestLocalizeWithoutNimbus(t *testing.T) {
 	if _, err := again.Localize(t.Context(), request(2, nil)); err != nil {
 		t.Errorf("Localize of what is on disk: %v", err)
 	}
-	must(t, os.Remove(filepath.Join(s.layout.Topology(topologyID), "stormcode.ser.version")))
+	testbed.Must(t, os.Remove(filepath.Join(s.layout.Topology(topologyID), "stormcode.ser.version")))
 	third := s.again(t)
 	if _, err := third.Localize(t.Context(), request(2, nil)); err == nil {
 		t.Error("Localize of what is not complete succeeded without a Nimbus")
@@ -275,8 +275,8 @@ func TestLocalizeFullDisk(t *testing.T) {
 	s.nimbus.submitAll(t)
 	s.localize(t, 1, nil)
 	stale := filepath.Join(s.layout.Topologies(), "old-1-1")
-	must(t, os.MkdirAll(stale, 0o755))
-	must(t, os.WriteFile(filepath.Join(stale, "stormjar.jar"), make([]byte, 1000), 0o644))
+	testbed.Must(t, os.MkdirAll(stale, 0o755))
+	testbed.Must(t, os.WriteFile(filepath.Join(stale, "stormjar.jar"), make([]byte, 1000), 0o644))
 	s.nimbus.put("words.txt", []byte("longer than before"))
 	s.nimbus.wrap = func(_ string, b *Blob) (*Blob, error) {
 		if _, err := os.Stat(stale); err == nil {
@@ -396,19 +396,19 @@ func TestRecover(t *testing.T) {
 	dir, files := s.layout.Topology(topologyID), s.layout.UserFiles(owner)
 	damage := map[string]func(){
 		"Tmp": func() {
-			must(t, os.MkdirAll(filepath.Join(s.layout.Tmp(), "_tmp_resources.x", "y"), 0o755))
-			must(t, os.WriteFile(filepath.Join(s.layout.Tmp(), "_tmp_blob.y"), []byte("half"), 0o600))
+			testbed.Must(t, os.MkdirAll(filepath.Join(s.layout.Tmp(), "_tmp_resources.x", "y"), 0o755))
+			testbed.Must(t, os.WriteFile(filepath.Join(s.layout.Tmp(), "_tmp_blob.y"), []byte("half"), 0o600))
 		},
 		"OfStock": func() {
-			must(t, os.MkdirAll(filepath.Join(dir, "resources.77", "y"), 0o755))
-			must(t, os.WriteFile(filepath.Join(dir, "stormjar.jar.77"), []byte("half"), 0o600))
+			testbed.Must(t, os.MkdirAll(filepath.Join(dir, "resources.77", "y"), 0o755))
+			testbed.Must(t, os.WriteFile(filepath.Join(dir, "stormjar.jar.77"), []byte("half"), 0o600))
 		},
-		"NoVersion":    func() { must(t, os.Remove(filepath.Join(dir, "stormjar.jar.version"))) },
-		"EmptyVersion": func() { must(t, os.WriteFile(filepath.Join(dir, "stormconf.ser.version"), nil, 0o600)) },
-		"NoResources":  func() { must(t, os.RemoveAll(filepath.Join(dir, "resources"))) },
-		"NoCurrent":    func() { must(t, os.Remove(filepath.Join(files, "words.txt.current"))) },
-		"Dangling":     func() { must(t, os.Remove(filepath.Join(files, "words.txt.1"))) },
-		"VersionAhead": func() { must(t, os.WriteFile(filepath.Join(files, "words.txt.version"), []byte("9\n"), 0o600)) },
+		"NoVersion":    func() { testbed.Must(t, os.Remove(filepath.Join(dir, "stormjar.jar.version"))) },
+		"EmptyVersion": func() { testbed.Must(t, os.WriteFile(filepath.Join(dir, "stormconf.ser.version"), nil, 0o600)) },
+		"NoResources":  func() { testbed.Must(t, os.RemoveAll(filepath.Join(dir, "resources"))) },
+		"NoCurrent":    func() { testbed.Must(t, os.Remove(filepath.Join(files, "words.txt.current"))) },
+		"Dangling":     func() { testbed.Must(t, os.Remove(filepath.Join(files, "words.txt.1"))) },
+		"VersionAhead": func() { testbed.Must(t, os.WriteFile(filepath.Join(files, "words.txt.version"), []byte("9\n"), 0o600)) },
 	}
 	for name, harm := range damage {
 		s.localize(t, 1, nil)

@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -129,7 +130,7 @@ func zipped(t *testing.T, data []byte) []byte {
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
 	_, err := z.Write(data)
-	must(t, errors.Join(err, z.Close()))
+	testbed.Must(t, errors.Join(err, z.Close()))
 	return out.Bytes()
 }
 
@@ -139,11 +140,11 @@ func jar(t *testing.T, files map[string]string) []byte {
 	z := zip.NewWriter(&out)
 	for name, content := range files {
 		w, err := z.Create(name)
-		must(t, err)
+		testbed.Must(t, err)
 		_, err = w.Write([]byte(content))
-		must(t, err)
+		testbed.Must(t, err)
 	}
-	must(t, z.Close())
+	testbed.Must(t, z.Close())
 	return out.Bytes()
 }
 
@@ -152,7 +153,7 @@ func (n *nimbus) submit(t *testing.T, conf config.Conf, code *storm.StormTopolog
 	t.Helper()
 	n.putConf(t, conf)
 	buffer := thrift.NewTMemoryBuffer()
-	must(t, code.Write(t.Context(), thrift.NewTBinaryProtocolConf(buffer, nil)))
+	testbed.Must(t, code.Write(t.Context(), thrift.NewTBinaryProtocolConf(buffer, nil)))
 	n.put(topologyID+"-stormcode.ser", zipped(t, buffer.Bytes()))
 	n.put(topologyID+"-stormjar.jar", jar(t, map[string]string{
 		"A.class": "x", "resources/": "", "resources/split.py": "print()", "resources/deep/x": "y", "resourcesX": "n",
@@ -162,7 +163,7 @@ func (n *nimbus) submit(t *testing.T, conf config.Conf, code *storm.StormTopolog
 func (n *nimbus) putConf(t *testing.T, conf config.Conf) {
 	t.Helper()
 	text, err := conf.JSON()
-	must(t, err)
+	testbed.Must(t, err)
 	n.put(topologyID+"-stormconf.ser", zipped(t, text))
 }
 
@@ -216,17 +217,10 @@ func request(port int, changed func(*Change)) Request {
 	return Request{TopologyID: topologyID, Owner: owner, Port: port, Changed: changed}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func content(t *testing.T, elements ...string) string {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(elements...))
-	must(t, err)
+	testbed.Must(t, err)
 	return string(data)
 }
 
@@ -234,7 +228,7 @@ func content(t *testing.T, elements ...string) string {
 func tree(t *testing.T, dir string) []string {
 	t.Helper()
 	var list []string
-	must(t, filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
+	testbed.Must(t, filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil || path == dir {
 			return err
 		}

@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 type entry struct {
@@ -32,11 +34,11 @@ func tarball(t *testing.T, entries ...entry) []byte {
 		if e.kind == 0 {
 			e.kind = tar.TypeReg
 		}
-		must(t, w.WriteHeader(&tar.Header{Name: e.name, Typeflag: e.kind, Linkname: e.link, Size: int64(len(e.content)), Mode: e.mode}))
+		testbed.Must(t, w.WriteHeader(&tar.Header{Name: e.name, Typeflag: e.kind, Linkname: e.link, Size: int64(len(e.content)), Mode: e.mode}))
 		_, err := w.Write([]byte(e.content))
-		must(t, err)
+		testbed.Must(t, err)
 	}
-	must(t, w.Close())
+	testbed.Must(t, w.Close())
 	return out.Bytes()
 }
 
@@ -48,11 +50,11 @@ func rawZip(t *testing.T, entries ...entry) []byte {
 		h := &zip.FileHeader{Name: e.name, Method: zip.Deflate}
 		h.SetMode(fs.FileMode(e.mode))
 		f, err := w.CreateHeader(h)
-		must(t, err)
+		testbed.Must(t, err)
 		_, err = f.Write([]byte(e.content))
-		must(t, err)
+		testbed.Must(t, err)
 	}
-	must(t, w.Close())
+	testbed.Must(t, w.Close())
 	return out.Bytes()
 }
 
@@ -60,12 +62,12 @@ func rawZip(t *testing.T, entries ...entry) []byte {
 func unpack(t *testing.T, format string, data []byte, l limits) (root string, err error) {
 	t.Helper()
 	root = t.TempDir()
-	must(t, os.MkdirAll(filepath.Join(root, "in"), 0o755))
-	must(t, os.WriteFile(filepath.Join(root, "in", "secret"), []byte("s"), 0o600))
+	testbed.Must(t, os.MkdirAll(filepath.Join(root, "in"), 0o755))
+	testbed.Must(t, os.WriteFile(filepath.Join(root, "in", "secret"), []byte("s"), 0o600))
 	file := filepath.Join(root, "blob")
-	must(t, os.WriteFile(file, data, 0o600))
+	testbed.Must(t, os.WriteFile(file, data, 0o600))
 	err = unpackArchive(file, format, filepath.Join(root, "in", "out"), l)
-	must(t, os.Remove(file))
+	testbed.Must(t, os.Remove(file))
 	return root, err
 }
 
@@ -155,7 +157,7 @@ func TestUnpackTar(t *testing.T) {
 	)
 	for format, data := range map[string][]byte{"tar": data, "tgz": zipped(t, data)} {
 		root, err := unpack(t, format, data, generous())
-		must(t, err)
+		testbed.Must(t, err)
 		out := filepath.Join(root, "in", "out")
 		want := []string{
 			"current -> d", "d/", "d/deep/", "d/deep/er/", "d/deep/er/f", "d/run.sh", "d/self -> run.sh", "d/through",
@@ -178,7 +180,7 @@ func TestUnpackTar(t *testing.T) {
 func TestLinksMayLeadOutsideButNothingIsWrittenThrough(t *testing.T) {
 	t.Parallel()
 	outside := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(outside, "python"), []byte("interpreter"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(outside, "python"), []byte("interpreter"), 0o600))
 	link := func(name, target string) entry { return entry{name: name, kind: tar.TypeSymlink, link: target} }
 	venv := []entry{
 		link("bin/python3", outside+"/python"), link("bin/python", "python3"), link("lib", outside), link("up", "../secret"),
@@ -188,14 +190,14 @@ func TestLinksMayLeadOutsideButNothingIsWrittenThrough(t *testing.T) {
 		{name: "a\\b \xfc\n", content: "odd"},
 	}
 	root, err := unpack(t, "tar", tarball(t, venv...), generous())
-	must(t, err)
+	testbed.Must(t, err)
 	out := filepath.Join(root, "in", "out")
 	if got := content(t, out, "bin/python") + content(t, out, "replaced") + content(t, out, "a\\b \xfc\n"); got != "interpreterownodd" {
 		t.Errorf("the files hold %q", got)
 	}
 	inventory, err := takeInventory(out, 1)
-	must(t, err)
-	must(t, checkInventory(out, 1, inventory))
+	testbed.Must(t, err)
+	testbed.Must(t, checkInventory(out, 1, inventory))
 	for _, through := range []entry{{name: "lib/python", content: "x"}, {name: "lib/new/", kind: tar.TypeDir}, link("lib/new", "x")} {
 		_, err := unpack(t, "tar", tarball(t, append(venv, through)...), generous())
 		if !errors.Is(err, errRefused) || !strings.Contains(err.Error(), "lib is a file, or a link that leads out of the archive") {
@@ -211,7 +213,7 @@ func TestUnpackZip(t *testing.T) {
 	t.Parallel()
 	root, err := unpack(t, "zip", rawZip(t, entry{name: "a/run", content: "#!", mode: 0o755}, entry{name: "b/"},
 		entry{name: "link", content: "../secret", mode: int64(fs.ModeSymlink | 0o777)}), generous())
-	must(t, err)
+	testbed.Must(t, err)
 	out := filepath.Join(root, "in", "out")
 	if diff := cmp.Diff([]string{"a/", "a/run", "b/", "link"}, tree(t, out)); diff != "" {
 		t.Error(diff)

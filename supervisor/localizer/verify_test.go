@@ -72,14 +72,14 @@ func TestDamagedFilesAreFetchedAgain(t *testing.T) {
 			for _, name := range workerFiles() {
 				for when, repair := range map[string]func(){
 					"after a restart": func() { s = s.again(t); s.localize(t, 6700, nil) },
-					"while in use":    func() { must(t, s.Repair(t.Context(), topologyID, 6700)) },
+					"while in use":    func() { testbed.Must(t, s.Repair(t.Context(), topologyID, 6700)) },
 				} {
 					path, err := filepath.EvalSymlinks(filepath.Join(dir, name))
-					must(t, err)
+					testbed.Must(t, err)
 					before, err := os.Stat(path)
-					must(t, errors.Join(err, damage(path)))
+					testbed.Must(t, errors.Join(err, damage(path)))
 					if exists(path) { // Unlike a write, damage leaves the time as it is.
-						must(t, os.Chtimes(path, before.ModTime(), before.ModTime()))
+						testbed.Must(t, os.Chtimes(path, before.ModTime(), before.ModTime()))
 					}
 					repair()
 					if diff := cmp.Diff(want, contents(t, dir)); diff != "" {
@@ -98,7 +98,7 @@ func TestThePeriodicCheckRestoresWhatHasVanished(t *testing.T) {
 	dir := s.localize(t, 6700, nil).Dir
 	want := contents(t, dir)
 	words, err := filepath.EvalSymlinks(filepath.Join(dir, "words"))
-	must(t, errors.Join(err, os.Remove(words), os.Truncate(filepath.Join(dir, "stormconf.ser"), 0), os.Remove(filepath.Join(dir, "resources/split.py"))))
+	testbed.Must(t, errors.Join(err, os.Remove(words), os.Truncate(filepath.Join(dir, "stormconf.ser"), 0), os.Remove(filepath.Join(dir, "resources/split.py"))))
 	s.nimbus.set(true)
 	s.Check(t.Context())
 	s.nimbus.set(false)
@@ -106,7 +106,7 @@ func TestThePeriodicCheckRestoresWhatHasVanished(t *testing.T) {
 	if diff := cmp.Diff(want, contents(t, dir)); diff != "" {
 		t.Error(diff)
 	}
-	must(t, os.WriteFile(filepath.Join(dir, "resources/split.py"), []byte("by a worker"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "resources/split.py"), []byte("by a worker"), 0o600))
 	s.Check(t.Context())
 	if got := content(t, dir, "resources/split.py"); got != "by a worker" {
 		t.Errorf("a file that a running worker has changed holds %q", got)
@@ -127,9 +127,9 @@ func TestNoRepairUndoesWhatAComponentHasWritten(t *testing.T) {
 			"a truncated jar": func() error { return os.Truncate(filepath.Join(dir, "stormjar.jar"), 0) },
 		} {
 			later := time.Now().Add(time.Second) // The file system's clock is coarse.
-			must(t, errors.Join(os.WriteFile(path, []byte(written), 0o600), os.Chtimes(path, later, later), damage()))
+			testbed.Must(t, errors.Join(os.WriteFile(path, []byte(written), 0o600), os.Chtimes(path, later, later), damage()))
 			s.Check(t.Context())
-			must(t, s.Repair(t.Context(), topologyID, 6700))
+			testbed.Must(t, s.Repair(t.Context(), topologyID, 6700))
 			if got := content(t, path); got != written {
 				t.Errorf("after %s, the file holds %q, want %q", when, got, written)
 			}
@@ -147,7 +147,7 @@ func TestEmptyFilesAreFetchedAgainWithoutChecksums(t *testing.T) {
 	dir := s.localize(t, 6700, nil).Dir
 	want := contents(t, dir)
 	for _, name := range []string{"stormconf.ser", "stormcode.ser", "stormjar.jar"} {
-		must(t, os.Truncate(filepath.Join(dir, name), 0))
+		testbed.Must(t, os.Truncate(filepath.Join(dir, name), 0))
 	}
 	s.again(t).localize(t, 6700, nil)
 	if diff := cmp.Diff(want, contents(t, dir)); diff != "" {
@@ -162,9 +162,9 @@ func TestIntactFilesAndWhatWorkersAddAreKept(t *testing.T) {
 	dir := s.localize(t, 6700, nil).Dir
 	written := []string{"resources/added", "env/added", "env/lib/module.pyc"}
 	for _, name := range written {
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte("by a worker"), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, name), []byte("by a worker"), 0o600))
 	}
-	must(t, os.Remove(filepath.Join(dir, "resources/split.py")))
+	testbed.Must(t, os.Remove(filepath.Join(dir, "resources/split.py")))
 	s.again(t).localize(t, 6700, nil)
 	for _, name := range written {
 		if got := content(t, dir, name); got != "by a worker" {
@@ -186,7 +186,7 @@ func TestADamagedInventoryCostsOneDownload(t *testing.T) {
 	path := newUserPlace(s.layout, owner, "env.tar", true).inventoryFile()
 	whole := content(t, path)
 	for i, text := range []string{"", whole[:len(whole)-4], strings.Replace(whole, "lib/", "../", 1)} {
-		must(t, os.WriteFile(path, []byte(text), 0o600))
+		testbed.Must(t, os.WriteFile(path, []byte(text), 0o600))
 		s.again(t).localize(t, 6700, nil)
 		if n := s.nimbus.count("env.tar"); n != i+2 || content(t, path) != whole {
 			t.Errorf("after %q: %d downloads, inventory %q", text, n, content(t, path))
@@ -210,7 +210,7 @@ func TestPowerLoss(t *testing.T) {
 		disk.Cut()
 		disk.Reboot()
 		_, err := s.again(t).Adopt(t.Context(), request(6700, nil))
-		must(t, err)
+		testbed.Must(t, err)
 		if diff := cmp.Diff(want, contents(t, dir)); diff != "" {
 			t.Errorf("with %d more files: %s", files, diff)
 		}

@@ -24,7 +24,7 @@ func TestClock(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // it builds gust
 	defer cancel()
 	clock, err := gustcluster.NewClock(ctx, t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	s := open(t, gustcluster.Options{
 		Dir: t.TempDir(), Clock: clock, Slots: 2, Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2"},
 		More: []string{
@@ -32,10 +32,10 @@ func TestClock(t *testing.T) {
 			"storm.zookeeper.session.timeout: 10000",
 		},
 	})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	r := &rig{Site: s, steady: s.NewSteady("steady", 2)}
-	check(t, r.steady.Submit(t.Context()))
-	check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, r.steady.Submit(t.Context()))
+	testbed.Must(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 	r.acknowledge(t)
 
 	for _, step := range []struct {
@@ -48,10 +48,12 @@ func TestClock(t *testing.T) {
 		{"StateKilled", -time.Hour, r.stateKilled},
 		{"SupervisorKilled", -time.Hour, func(t *testing.T) { r.untouched(t, func() { r.killed(t, supA) }) }},
 		{"Submit", -time.Hour, r.anotherTopology},
-		{"SetRight", 0, func(t *testing.T) { r.untouched(t, func() { check(t, r.steady.Flow(t.Context(), 300, jvmLimit)) }) }},
+		{"SetRight", 0, func(t *testing.T) {
+			r.untouched(t, func() { testbed.Must(t, r.steady.Flow(t.Context(), 300, jvmLimit)) })
+		}},
 		{"StandsStill", 0, r.machineStandsStill},
 	} {
-		check(t, clock.Set(step.clock))
+		testbed.Must(t, clock.Set(step.clock))
 		if !t.Run(step.name, step.run) {
 			t.FailNow()
 		}
@@ -60,16 +62,16 @@ func TestClock(t *testing.T) {
 
 // longerThanAnyLimit lets a hundred numbers a second flow for as long as a limit and a half.
 func (r *rig) longerThanAnyLimit(t *testing.T) {
-	r.untouched(t, func() { check(t, r.steady.Flow(t.Context(), 1500, 2*jvmLimit)) })
+	r.untouched(t, func() { testbed.Must(t, r.steady.Flow(t.Context(), 1500, 2*jvmLimit)) })
 }
 
 // anotherTopology runs from its submit to its end.
 func (r *rig) anotherTopology(t *testing.T) {
 	r.untouched(t, func() {
 		brief := r.NewSteady("brief", 1)
-		check(t, brief.SubmitLike(t.Context(), r.steady, nil))
-		check(t, brief.Flow(t.Context(), 10, jvmLimit))
-		check(t, r.KillTopology(t.Context(), brief.Name))
+		testbed.Must(t, brief.SubmitLike(t.Context(), r.steady, nil))
+		testbed.Must(t, brief.Flow(t.Context(), 10, jvmLimit))
+		testbed.Must(t, r.KillTopology(t.Context(), brief.Name))
 	})
 }
 
@@ -83,7 +85,7 @@ func (r *rig) machineStandsStill(t *testing.T) {
 	signal := func(sig syscall.Signal) {
 		r.Daemon(supA).Signal(sig)
 		for _, w := range still {
-			check(t, syscall.Kill(w.PID, sig))
+			testbed.Must(t, syscall.Kill(w.PID, sig))
 		}
 	}
 	signal(syscall.SIGSTOP)
@@ -91,12 +93,12 @@ func (r *rig) machineStandsStill(t *testing.T) {
 		workers, err := r.WorkersOf(r.steady.ID)
 		return len(workers) == len(still)+r.steady.Workers, err
 	})
-	check(t, r.steady.Flow(t.Context(), 300, lostLimit))
+	testbed.Must(t, r.steady.Flow(t.Context(), 300, lostLimit))
 	signal(syscall.SIGCONT)
 	await(t, jvmLimit, "the end of those that stood still", func(context.Context) (bool, error) {
 		workers, err := r.WorkersOf(r.steady.ID)
 		return len(workers) == r.steady.Workers, err
 	})
-	check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 	r.whole(t)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -36,10 +37,10 @@ func startRig(t *testing.T, s *gustcluster.Site) *rig {
 	t.Helper()
 	r := &rig{Site: s, steady: s.NewSteady("steady", 2)}
 	r.startDaemons(t)
-	check(t, r.steady.Submit(t.Context()))
+	testbed.Must(t, r.steady.Submit(t.Context()))
 	_, err := r.steady.Await(t.Context(), jvmLimit)
-	check(t, err)
-	check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, err)
+	testbed.Must(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 	r.acknowledge(t)
 	return r
 }
@@ -47,10 +48,10 @@ func startRig(t *testing.T, s *gustcluster.Site) *rig {
 func (r *rig) startDaemons(t *testing.T) {
 	t.Helper()
 	if r.Ensemble == nil {
-		check(t, r.StartDaemon(t.Context(), gustcluster.ZooKeeper))
+		testbed.Must(t, r.StartDaemon(t.Context(), gustcluster.ZooKeeper))
 	}
 	for _, name := range []string{gustcluster.Nimbus, supA, supB} {
-		check(t, r.StartDaemon(t.Context(), name))
+		testbed.Must(t, r.StartDaemon(t.Context(), name))
 	}
 }
 
@@ -74,7 +75,7 @@ func runFaults(t *testing.T, faults []fault) {
 func (r *rig) acknowledge(t *testing.T) {
 	t.Helper()
 	facts, err := r.steady.Acknowledge(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	r.facts = facts
 }
 
@@ -82,10 +83,10 @@ func (r *rig) acknowledge(t *testing.T) {
 func (r *rig) whole(t *testing.T) {
 	t.Helper()
 	facts, err := r.Facts(t.Context(), r.steady.Name, gustcluster.UsersBlob)
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "what was acknowledged", r.facts, facts)
 	tally, err := r.steady.Tally()
-	check(t, err)
+	testbed.Must(t, err)
 	if err := tally.Check(); err != nil {
 		t.Error(err)
 	}
@@ -96,7 +97,7 @@ func (r *rig) whole(t *testing.T) {
 func (r *rig) workers(t *testing.T) []gustcluster.Worker {
 	t.Helper()
 	workers, err := r.steady.Await(t.Context(), jvmLimit)
-	check(t, err)
+	testbed.Must(t, err)
 	return workers
 }
 
@@ -106,12 +107,12 @@ func (r *rig) untouched(t *testing.T, fault func()) {
 	t.Helper()
 	workers := r.workers(t)
 	before, err := r.steady.Tally()
-	check(t, err)
+	testbed.Must(t, err)
 	fault()
-	check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 	same(t, "workers", workers, r.workers(t))
 	after, err := r.steady.Tally()
-	check(t, err)
+	testbed.Must(t, err)
 	if len(after.Opens) != len(before.Opens) {
 		t.Errorf("the spout was started again: %d times before, %d now", len(before.Opens), len(after.Opens))
 	}
@@ -122,8 +123,8 @@ func (r *rig) untouched(t *testing.T, fault func()) {
 func (r *rig) killed(t *testing.T, daemon string) {
 	t.Helper()
 	r.Daemon(daemon).Kill()
-	check(t, r.steady.Flow(t.Context(), 100, jvmLimit))
-	check(t, r.StartDaemon(t.Context(), daemon))
+	testbed.Must(t, r.steady.Flow(t.Context(), 100, jvmLimit))
+	testbed.Must(t, r.StartDaemon(t.Context(), daemon))
 }
 
 func (r *rig) supervisorKilled(t *testing.T) {
@@ -135,8 +136,8 @@ func (r *rig) supervisorKilled(t *testing.T) {
 			summary, err := r.Supervisor(ctx, supA)
 			return summary == nil, err
 		})
-		check(t, r.steady.Flow(t.Context(), 600, jvmLimit))
-		check(t, r.StartDaemon(t.Context(), supA))
+		testbed.Must(t, r.steady.Flow(t.Context(), 600, jvmLimit))
+		testbed.Must(t, r.StartDaemon(t.Context(), supA))
 	})
 }
 
@@ -149,15 +150,15 @@ func (r *rig) adoptedWorkerKilled(t *testing.T) {
 		t.Fatalf("no worker runs under %s", supA)
 	}
 	victim := adopted[0]
-	check(t, victim.Kill())
+	testbed.Must(t, victim.Kill())
 	second := r.successor(t, victim)
 	if beats, err := second.Beats(); err != nil || beats {
 		t.Fatalf("worker %d beats already (%v); it was to die before", second.PID, err)
 	}
-	check(t, second.Kill())
+	testbed.Must(t, second.Kill())
 	third := r.successor(t, second)
 	t.Logf("worker %d, then %d, then %d", victim.PID, second.PID, third.PID)
-	check(t, r.steady.Flow(t.Context(), 600, lostLimit))
+	testbed.Must(t, r.steady.Flow(t.Context(), 600, lostLimit))
 	r.whole(t)
 }
 
@@ -196,7 +197,7 @@ func (r *rig) stateKilled(t *testing.T) {
 		r.killed(t, gustcluster.ZooKeeper)
 		// Everybody's session goes on: nobody is missed.
 		info, err := r.Info(t.Context())
-		check(t, err)
+		testbed.Must(t, err)
 		if len(info.Supervisors) != 2 {
 			t.Errorf("%d supervisors are listed, not 2", len(info.Supervisors))
 		}
@@ -209,11 +210,11 @@ func (r *rig) znodeDamaged(t *testing.T) {
 	const junk = "junk-1-1"
 	nodes := []string{"/storm/storms/" + junk, "/storm/assignments/" + junk, "/storm/credentials/" + junk, "/storm/supervisors/" + junk}
 	conn, _, err := zk.Connect(r.ZooKeeperServers(), 10*time.Second, zk.WithLogger(quiet{}))
-	check(t, err)
+	testbed.Must(t, err)
 	defer conn.Close()
 	for _, node := range nodes {
 		_, err := conn.Create(node, []byte("no Thrift struct and no gzip either"), 0, zk.WorldACL(zk.PermAll))
-		check(t, err)
+		testbed.Must(t, err)
 		defer func() {
 			if err := conn.Delete(node, -1); err != nil && !errors.Is(err, zk.ErrNoNode) {
 				t.Error(err)
@@ -238,25 +239,25 @@ func (r *rig) killedWhileWorkerStarts(t *testing.T) {
 	r.untouched(t, func() {
 		before := []int{r.Daemon(supA).PID(), r.Daemon(supB).PID()}
 		brief := r.NewSteady("brief", 1)
-		check(t, brief.SubmitLike(t.Context(), r.steady, nil))
+		testbed.Must(t, brief.SubmitLike(t.Context(), r.steady, nil))
 		workers, err := brief.Await(t.Context(), jvmLimit)
-		check(t, err)
+		testbed.Must(t, err)
 		if beats, err := workers[0].Beats(); err != nil || beats {
 			t.Fatalf("worker beats already (%v); the topology was to end before", err)
 		}
-		check(t, r.KillTopology(t.Context(), brief.Name))
+		testbed.Must(t, r.KillTopology(t.Context(), brief.Name))
 		await(t, atOnce, "the starting worker to be gone", func(context.Context) (bool, error) {
 			left, err := r.WorkersOf(brief.ID)
 			return len(left) == 0, err
 		})
 		for _, name := range []string{supA, supB} {
-			check(t, r.Daemon(name).Ended())
+			testbed.Must(t, r.Daemon(name).Ended())
 		}
 		same(t, "supervisors", before, []int{r.Daemon(supA).PID(), r.Daemon(supB).PID()})
 		// The slot can be used again.
-		check(t, brief.SubmitLike(t.Context(), r.steady, nil))
-		check(t, brief.Flow(t.Context(), 10, jvmLimit))
-		check(t, r.KillTopology(t.Context(), brief.Name))
+		testbed.Must(t, brief.SubmitLike(t.Context(), r.steady, nil))
+		testbed.Must(t, brief.Flow(t.Context(), 10, jvmLimit))
+		testbed.Must(t, r.KillTopology(t.Context(), brief.Name))
 	})
 }
 
@@ -268,7 +269,7 @@ func (r *rig) supervisorLostWithWorkers(t *testing.T) {
 	}
 	r.Daemon(supA).Kill()
 	for _, w := range lost {
-		check(t, w.Kill())
+		testbed.Must(t, w.Kill())
 	}
 	await(t, lostLimit, "all work to be on the other supervisor", func(context.Context) (bool, error) {
 		workers, err := r.WorkersOf(r.steady.ID)
@@ -279,9 +280,9 @@ func (r *rig) supervisorLostWithWorkers(t *testing.T) {
 		}
 		return len(workers) == r.steady.Workers, err
 	})
-	check(t, r.steady.Flow(t.Context(), 600, lostLimit))
-	check(t, r.StartDaemon(t.Context(), supA))
-	check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, r.steady.Flow(t.Context(), 600, lostLimit))
+	testbed.Must(t, r.StartDaemon(t.Context(), supA))
+	testbed.Must(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 	r.whole(t)
 }
 
@@ -289,18 +290,18 @@ func (r *rig) supervisorLostWithWorkers(t *testing.T) {
 // every supervisor that says it is the same host out of use, with their slots.
 func (r *rig) supervisorDiesAgainAndAgain(t *testing.T) {
 	r.untouched(t, func() {
-		check(t, r.StartDaemon(t.Context(), supC))
+		testbed.Must(t, r.StartDaemon(t.Context(), supC))
 		for range 3 {
 			r.Daemon(supC).Kill()
 			await(t, jvmLimit, "nimbus to miss the supervisor", func(ctx context.Context) (bool, error) {
 				summary, err := r.Supervisor(ctx, supC)
 				return summary == nil, err
 			})
-			check(t, r.StartDaemon(t.Context(), supC))
+			testbed.Must(t, r.StartDaemon(t.Context(), supC))
 		}
 		for _, name := range []string{supA, supB} {
 			summary, err := r.Supervisor(t.Context(), name)
-			check(t, err)
+			testbed.Must(t, err)
 			if summary == nil || summary.GetBlacklisted() {
 				t.Errorf("%s is not in use although another died: %v", name, summary)
 			}
@@ -308,12 +309,12 @@ func (r *rig) supervisorDiesAgainAndAgain(t *testing.T) {
 		// All slots of the site can be used, those of the one that died too: nothing
 		// is kept out while work waits.
 		brief := r.NewSteady("brief", 4)
-		check(t, brief.SubmitLike(t.Context(), r.steady, nil))
+		testbed.Must(t, brief.SubmitLike(t.Context(), r.steady, nil))
 		await(t, jvmLimit, "four more workers", func(context.Context) (bool, error) {
 			assigned, err := r.assigned(t.Context(), brief.ID)
 			return assigned == 4, err
 		})
-		check(t, r.KillTopology(t.Context(), brief.Name))
+		testbed.Must(t, r.KillTopology(t.Context(), brief.Name))
 		await(t, jvmLimit, "their end", func(context.Context) (bool, error) {
 			left, err := r.WorkersOf(brief.ID)
 			return len(left) == 0, err
@@ -337,10 +338,10 @@ func (r *rig) assigned(ctx context.Context, id string) (workers int32, err error
 // allKilled is a power cut as far as processes go.
 func (r *rig) allKilled(t *testing.T) {
 	before := r.workers(t)
-	check(t, r.Crash())
+	testbed.Must(t, r.Crash())
 	r.startDaemons(t)
 	_, err := r.steady.Await(t.Context(), jvmLimit, before...)
-	check(t, err)
-	check(t, r.steady.Flow(t.Context(), 600, lostLimit))
+	testbed.Must(t, err)
+	testbed.Must(t, r.steady.Flow(t.Context(), 600, lostLimit))
 	r.whole(t)
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -45,16 +46,16 @@ func TestDev(t *testing.T) {
 		Dir: t.TempDir(), Dev: true, Slots: 2, Umask: &umask,
 		More: []string{"ui.https.keystore.password: " + confSecret, "site.own.api.token: " + confSecret},
 	})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	r := &rig{Site: s, steady: s.NewSteady("steady", 1)}
-	check(t, r.steady.Submit(t.Context(), "site.db.password="+topologySecret))
-	check(t, r.steady.Flow(t.Context(), 20, jvmLimit))
+	testbed.Must(t, r.steady.Submit(t.Context(), "site.db.password="+topologySecret))
+	testbed.Must(t, r.steady.Flow(t.Context(), 20, jvmLimit))
 	r.acknowledge(t)
-	check(t, s.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+	testbed.Must(t, s.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 		return nimbus.UploadNewCredentials(ctx, r.steady.Name, &storm.Credentials{Creds: map[string]string{"key": credentialSecret}})
 	}))
 	facts, err := s.Facts(t.Context(), r.steady.Name, gustcluster.UsersBlob)
-	check(t, err)
+	testbed.Must(t, err)
 	r.facts = facts
 
 	for _, each := range []struct {
@@ -96,7 +97,7 @@ func (r *rig) listensOnLoopbackOnly(t *testing.T) {
 	}
 	for _, text := range announced[1:] {
 		port, err := strconv.Atoi(text)
-		check(t, err)
+		testbed.Must(t, err)
 		want = append(want, port)
 	}
 	slices.Sort(want)
@@ -113,7 +114,7 @@ func listeners(t *testing.T, pid int) (found []listener) {
 	t.Helper()
 	own := map[string]bool{}
 	fds, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
-	check(t, err)
+	testbed.Must(t, err)
 	for _, fd := range fds {
 		if to, err := os.Readlink(fd); err == nil && strings.HasPrefix(to, "socket:[") {
 			own[strings.Trim(to, "socket:[]")] = true
@@ -124,7 +125,7 @@ func listeners(t *testing.T, pid int) (found []listener) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // a machine without IPv6
 		}
-		check(t, err)
+		testbed.Must(t, err)
 		for lines := bufio.NewScanner(bytes.NewReader(text)); lines.Scan(); {
 			const listening = "0A"
 			fields := strings.Fields(lines.Text())
@@ -133,7 +134,7 @@ func listeners(t *testing.T, pid int) (found []listener) {
 			}
 			var l listener
 			_, err := fmt.Sscanf(strings.Replace(fields[1], ":", " ", 1), "%s %X", &l.host, &l.port)
-			check(t, err)
+			testbed.Must(t, err)
 			found = append(found, l)
 		}
 	}
@@ -144,7 +145,7 @@ func listeners(t *testing.T, pid int) (found []listener) {
 func (r *rig) secretFilesAreTheOwners(t *testing.T) {
 	kinds := map[string]int{}
 	local := r.LocalDir(gustcluster.Dev)
-	check(t, filepath.WalkDir(r.Dir, func(path string, d fs.DirEntry, err error) error {
+	testbed.Must(t, filepath.WalkDir(r.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() || strings.HasPrefix(path, filepath.Join(r.Dir, "confs")) {
 			return err
 		}
@@ -205,7 +206,7 @@ func wireForm(ctx context.Context, answer any) (string, error) {
 func (r *rig) secretsStayInside(t *testing.T) {
 	var answers []string
 	ask := func(what string, call func(ctx context.Context, nimbus *leader.Nimbus) (any, error)) {
-		check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+		testbed.Must(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 			answer, err := call(ctx, nimbus)
 			if err != nil {
 				return fmt.Errorf("%s: %w", what, err)
@@ -274,10 +275,10 @@ func (r *rig) invalid(t *testing.T, err error, word string) {
 	}
 	contains(t, "the refusal", refusal.Msg, word)
 	id, err := r.TopologyID(t.Context(), "refused")
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "topology that was refused", "", id)
 	keys, err := r.BlobKeys(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	if slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, "refused-") }) {
 		t.Errorf("blobs of a topology that was refused: %v", keys)
 	}
@@ -286,7 +287,7 @@ func (r *rig) invalid(t *testing.T, err error, word string) {
 func (r *rig) jarOutsideTheInbox(t *testing.T) {
 	inbox := filepath.Dir(r.upload(t))
 	link := filepath.Join(inbox, "stormjar-link.jar")
-	check(t, os.Symlink("/etc/hostname", link))
+	testbed.Must(t, os.Symlink("/etc/hostname", link))
 	for _, location := range []string{"/etc/hostname", "/no/such/file", inbox + "/../../../../../../../../../../etc/hostname", inbox + "/../zookeeper/store", link} {
 		r.invalid(t, r.submit(t.Context(), "refused", location, nil), "is not in the inbox")
 	}
@@ -312,14 +313,14 @@ func (r *rig) archiveThatClimbs(t *testing.T) {
 	w := zip.NewWriter(&archive)
 	for _, name := range []string{"inside", "../../../../../../../climbed"} {
 		entry, err := w.Create(name)
-		check(t, err)
+		testbed.Must(t, err)
 		_, err = entry.Write([]byte("content"))
-		check(t, err)
+		testbed.Must(t, err)
 	}
-	check(t, w.Close())
-	check(t, r.PutBlob(t.Context(), key, archive.Bytes(), false))
+	testbed.Must(t, w.Close())
+	testbed.Must(t, r.PutBlob(t.Context(), key, archive.Bytes(), false))
 	brief := r.NewSteady("brief", 1)
-	check(t, brief.SubmitLike(t.Context(), r.steady, map[string]any{
+	testbed.Must(t, brief.SubmitLike(t.Context(), r.steady, map[string]any{
 		"topology.blobstore.map": map[string]any{key: map[string]any{"uncompress": true}},
 	}))
 	await(t, jvmLimit, "the supervisor to refuse the archive", func(context.Context) (bool, error) {
@@ -327,10 +328,10 @@ func (r *rig) archiveThatClimbs(t *testing.T) {
 		return strings.Contains(output, "archive refused") && strings.Contains(output, key) && strings.Contains(output, "climbed"), nil
 	})
 	workers, err := r.WorkersOf(brief.ID)
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "workers of the topology with the archive", 0, len(workers))
-	check(t, r.KillTopology(t.Context(), brief.Name))
-	check(t, filepath.WalkDir(r.Dir, func(path string, _ fs.DirEntry, err error) error {
+	testbed.Must(t, r.KillTopology(t.Context(), brief.Name))
+	testbed.Must(t, filepath.WalkDir(r.Dir, func(path string, _ fs.DirEntry, err error) error {
 		if filepath.Base(path) == "climbed" {
 			t.Errorf("%s was unpacked", path)
 		}
@@ -346,10 +347,10 @@ func (r *rig) archiveThatClimbs(t *testing.T) {
 func (r *rig) stoppedAndStarted(t *testing.T) {
 	r.Daemon(gustcluster.Dev).Stop()
 	left, err := r.Workers()
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "workers that outlived gust dev", 0, len(left))
-	check(t, r.StartDaemon(t.Context(), gustcluster.Dev))
-	check(t, r.steady.Flow(t.Context(), 100, lostLimit))
+	testbed.Must(t, r.StartDaemon(t.Context(), gustcluster.Dev))
+	testbed.Must(t, r.steady.Flow(t.Context(), 100, lostLimit))
 	r.whole(t)
 }
 

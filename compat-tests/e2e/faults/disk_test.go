@@ -33,7 +33,7 @@ import (
 func files(t *testing.T, dir string) map[string]int64 {
 	t.Helper()
 	found := map[string]int64{}
-	check(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+	testbed.Must(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
@@ -50,7 +50,7 @@ func (r *rig) refused(t *testing.T, location, word string) {
 	t.Helper()
 	blobs := filepath.Join(r.LocalDir(gustcluster.Nimbus), "blobs")
 	keys, err := r.BlobKeys(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	before := files(t, blobs)
 	err = r.submitUploaded(t.Context(), "refused", location)
 	if err == nil {
@@ -58,10 +58,10 @@ func (r *rig) refused(t *testing.T, location, word string) {
 	}
 	contains(t, "the refusal", err.Error(), word)
 	id, err := r.TopologyID(t.Context(), "refused")
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "topology that was refused", "", id)
 	after, err := r.BlobKeys(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "blob keys", keys, after)
 	same(t, "blob files", before, files(t, blobs))
 }
@@ -82,7 +82,7 @@ func (r *rig) submitUploaded(ctx context.Context, name, location string) error {
 func (r *rig) upload(t *testing.T) (location string) {
 	t.Helper()
 	jar := testbed.Need(t, harness.Jar)
-	check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) (err error) {
+	testbed.Must(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) (err error) {
 		location, err = gustcluster.Upload(ctx, nimbus, jar)
 		return err
 	}))
@@ -93,16 +93,16 @@ func (r *rig) upload(t *testing.T) (location string) {
 func (r *rig) works(t *testing.T) {
 	t.Helper()
 	after := r.NewSteady("after", 1)
-	check(t, after.SubmitLike(t.Context(), r.steady, nil))
-	check(t, after.Flow(t.Context(), 10, jvmLimit))
-	check(t, r.KillTopology(t.Context(), after.Name))
+	testbed.Must(t, after.SubmitLike(t.Context(), r.steady, nil))
+	testbed.Must(t, after.Flow(t.Context(), 10, jvmLimit))
+	testbed.Must(t, r.KillTopology(t.Context(), after.Name))
 }
 
 func (r *rig) nimbusDiskFull(t *testing.T) {
 	r.untouched(t, func() {
 		location := r.upload(t)
 		free := fill(t, r.LocalDir(gustcluster.Nimbus))
-		check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+		testbed.Must(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 			_, err := gustcluster.UploadFrom(ctx, nimbus, bytes.NewReader(make([]byte, 1<<20)))
 			if err == nil {
 				t.Error("a JAR was taken in with a full disk")
@@ -112,7 +112,7 @@ func (r *rig) nimbusDiskFull(t *testing.T) {
 			return nil
 		}))
 		r.refused(t, location, "no space left")
-		check(t, r.steady.Flow(t.Context(), 100, jvmLimit))
+		testbed.Must(t, r.steady.Flow(t.Context(), 100, jvmLimit))
 		free()
 		r.works(t)
 	})
@@ -127,15 +127,15 @@ func (r *rig) stateDiskFull(t *testing.T) {
 			t.Fatalf("the cluster state refused a change with %v", err)
 		}
 		r.refused(t, r.upload(t), "no space left")
-		check(t, r.steady.Flow(t.Context(), 100, jvmLimit))
+		testbed.Must(t, r.steady.Flow(t.Context(), 100, jvmLimit))
 		free()
 		state, err := r.State(t.Context())
-		check(t, err)
+		testbed.Must(t, err)
 		defer state.Close()
 		credentials, err := state.Credentials(t.Context(), "last")
-		check(t, err)
+		testbed.Must(t, err)
 		same(t, "the last change that was acknowledged", taken, credentials.GetCreds()["n"])
-		check(t, state.RemoveCredentials(t.Context(), "last"))
+		testbed.Must(t, state.RemoveCredentials(t.Context(), "last"))
 		r.works(t)
 	})
 }
@@ -171,7 +171,7 @@ func (r *rig) pour(ctx context.Context, node string) (taken string, err error) {
 func (r *rig) supervisorDiskFull(t *testing.T) {
 	free := []func(){fill(t, r.LocalDir(supB))}
 	for _, w := range r.workersOn(t, supB)[:1] {
-		check(t, w.Kill()) // so that the supervisor has something to write
+		testbed.Must(t, w.Kill()) // so that the supervisor has something to write
 	}
 	await(t, jvmLimit, "the supervisor to say that its disk is full", func(context.Context) (bool, error) {
 		free = append(free, fill(t, r.LocalDir(supB))) // what the dead worker gave back
@@ -180,8 +180,8 @@ func (r *rig) supervisorDiskFull(t *testing.T) {
 	for _, each := range free {
 		each()
 	}
-	check(t, r.steady.Flow(t.Context(), 600, lostLimit))
-	check(t, r.Daemon(supB).Ended())
+	testbed.Must(t, r.steady.Flow(t.Context(), 600, lostLimit))
+	testbed.Must(t, r.Daemon(supB).Ended())
 	r.workers(t)
 	r.whole(t)
 }
@@ -191,21 +191,21 @@ func (r *rig) blobDamaged(t *testing.T) {
 	r.untouched(t, func() {
 		const key = "fragile"
 		content := []byte("the content of a blob")
-		check(t, r.PutBlob(t.Context(), key, content, false))
+		testbed.Must(t, r.PutBlob(t.Context(), key, content, false))
 		paths, err := filepath.Glob(filepath.Join(r.LocalDir(gustcluster.Nimbus), "blobs", "*", "data_"+key, "data"))
-		check(t, err)
+		testbed.Must(t, err)
 		if len(paths) != 1 {
 			t.Fatalf("files of the blob: %v", paths)
 		}
 		flip(t, paths[0], 5)
 		brief := r.NewSteady("brief", 1)
-		check(t, brief.SubmitLike(t.Context(), r.steady, map[string]any{"topology.blobstore.map": map[string]any{key: map[string]any{}}}))
-		check(t, brief.Flow(t.Context(), 10, jvmLimit))
+		testbed.Must(t, brief.SubmitLike(t.Context(), r.steady, map[string]any{"topology.blobstore.map": map[string]any{key: map[string]any{}}}))
+		testbed.Must(t, brief.Flow(t.Context(), 10, jvmLimit))
 		repaired, err := os.ReadFile(paths[0])
-		check(t, err)
+		testbed.Must(t, err)
 		same(t, "the blob", content, repaired)
 		contains(t, "nimbus", r.Daemon(gustcluster.Nimbus).Output(), paths[0], "repaired a damaged blob")
-		check(t, r.KillTopology(t.Context(), brief.Name))
+		testbed.Must(t, r.KillTopology(t.Context(), brief.Name))
 	})
 }
 
@@ -214,13 +214,13 @@ func (r *rig) blobDamaged(t *testing.T) {
 func (r *rig) blobDamagedMeanwhile(t *testing.T) {
 	key := r.steady.ID + "-stormjar.jar"
 	paths, err := filepath.Glob(filepath.Join(r.LocalDir(gustcluster.Nimbus), "blobs", "*", "data_"+key, "data"))
-	check(t, err)
+	testbed.Must(t, err)
 	if len(paths) != 1 {
 		t.Fatalf("files of the blob: %v", paths)
 	}
 	r.untouched(t, func() {
 		whole, err := os.ReadFile(paths[0])
-		check(t, err)
+		testbed.Must(t, err)
 		await(t, jvmLimit, "a spare of the JAR as it lies there", func(context.Context) (bool, error) {
 			jar, err := os.Stat(paths[0])
 			spare, missing := os.Stat(filepath.Join(r.LocalDir(gustcluster.Nimbus), "blobs.spare", "data_"+key))
@@ -228,15 +228,15 @@ func (r *rig) blobDamagedMeanwhile(t *testing.T) {
 		})
 		r.Daemon(gustcluster.Nimbus).Kill()
 		flip(t, paths[0], 1000)
-		check(t, r.StartDaemon(t.Context(), gustcluster.Nimbus))
-		check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+		testbed.Must(t, r.StartDaemon(t.Context(), gustcluster.Nimbus))
+		testbed.Must(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 			_, err := nimbus.GetBlobMeta(ctx, key)
 			return err
 		}))
 		if repaired, err := os.ReadFile(paths[0]); err != nil || !slices.Equal(whole, repaired) {
 			t.Errorf("the JAR is not mended: %v", err)
 		}
-		check(t, r.steady.Flow(t.Context(), 100, jvmLimit))
+		testbed.Must(t, r.steady.Flow(t.Context(), 100, jvmLimit))
 	})
 }
 
@@ -244,14 +244,14 @@ func (r *rig) blobDamagedMeanwhile(t *testing.T) {
 func flip(t *testing.T, path string, at int64) {
 	t.Helper()
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
-	check(t, err)
+	testbed.Must(t, err)
 	one := make([]byte, 1)
 	_, err = file.ReadAt(one, at)
-	check(t, err)
+	testbed.Must(t, err)
 	one[0] ^= 0x10
 	_, err = file.WriteAt(one, at)
-	check(t, err)
-	check(t, file.Close())
+	testbed.Must(t, err)
+	testbed.Must(t, file.Close())
 }
 
 // localStateTorn leaves what a crash in the middle of a write leaves: a version
@@ -260,8 +260,8 @@ func (r *rig) localStateTorn(t *testing.T) {
 	r.untouched(t, func() {
 		r.Daemon(supA).Kill()
 		newest := slices.Max(r.localState(t))
-		check(t, os.WriteFile(filepath.Join(filepath.Dir(newest), "9999999999999"), []byte("half of a rec"), 0o600))
-		check(t, r.StartDaemon(t.Context(), supA))
+		testbed.Must(t, os.WriteFile(filepath.Join(filepath.Dir(newest), "9999999999999"), []byte("half of a rec"), 0o600))
+		testbed.Must(t, r.StartDaemon(t.Context(), supA))
 	})
 }
 
@@ -272,12 +272,12 @@ func (r *rig) localStateDamaged(t *testing.T) {
 		t.Fatal("the supervisor has no worker to lose")
 	}
 	id, err := r.SupervisorID(supA)
-	check(t, err)
+	testbed.Must(t, err)
 	ids, err := filepath.Glob(filepath.Join(r.LocalDir(supA), "supervisor", "isupervisor", "*[0-9]"))
-	check(t, err)
+	testbed.Must(t, err)
 	for _, damage := range []func(path string){
 		func(path string) { flip(t, path, 0) },
-		func(path string) { check(t, os.Truncate(path, 0)) },
+		func(path string) { testbed.Must(t, os.Truncate(path, 0)) },
 	} {
 		r.untouched(t, func() {
 			r.Daemon(supA).Kill()
@@ -288,14 +288,14 @@ func (r *rig) localStateDamaged(t *testing.T) {
 			for _, path := range slices.Concat(versions, ids) {
 				damage(path)
 			}
-			check(t, r.StartDaemon(t.Context(), supA))
+			testbed.Must(t, r.StartDaemon(t.Context(), supA))
 			// StartDaemon can take the registration of a predecessor that has only just started for the new one's.
 			await(t, jvmLimit, "the supervisor to run", func(context.Context) (bool, error) {
 				return strings.Contains(r.Daemon(supA).Output(), "supervisor runs"), nil
 			})
 			contains(t, "the supervisor", r.Daemon(supA).Output(), "repaired damaged local state from its backup copy", slices.Max(versions), slices.Max(ids))
 			again, err := r.SupervisorID(supA)
-			check(t, err)
+			testbed.Must(t, err)
 			same(t, "supervisor id", id, again)
 		})
 	}
@@ -305,7 +305,7 @@ func (r *rig) localStateDamaged(t *testing.T) {
 func (r *rig) localState(t *testing.T) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(r.LocalDir(supA), "supervisor", "localstate", "*[0-9]"))
-	check(t, err)
+	testbed.Must(t, err)
 	if len(paths) == 0 {
 		t.Fatal("the supervisor has saved nothing")
 	}
@@ -317,8 +317,8 @@ func (r *rig) stateDamaged(t *testing.T) {
 	r.untouched(t, func() {
 		r.Daemon(gustcluster.ZooKeeper).Kill()
 		kept := t.TempDir()
-		check(t, os.CopyFS(filepath.Join(kept, "as-it-was"), os.DirFS(r.StateDir())))
-		check(t, r.StartDaemon(t.Context(), gustcluster.ZooKeeper))
+		testbed.Must(t, os.CopyFS(filepath.Join(kept, "as-it-was"), os.DirFS(r.StateDir())))
+		testbed.Must(t, r.StartDaemon(t.Context(), gustcluster.ZooKeeper))
 		for name, damage := range map[string]func(t *testing.T, log string, acked int64){
 			"TornTail":     r.tornTail,
 			"CutShort":     r.cutShort,
@@ -327,11 +327,11 @@ func (r *rig) stateDamaged(t *testing.T) {
 		} {
 			t.Run(name, func(t *testing.T) {
 				dir := filepath.Join(kept, name)
-				check(t, os.CopyFS(dir, os.DirFS(filepath.Join(kept, "as-it-was"))))
+				testbed.Must(t, os.CopyFS(dir, os.DirFS(filepath.Join(kept, "as-it-was"))))
 				logs, err := filepath.Glob(filepath.Join(dir, "log.*"))
-				check(t, err)
+				testbed.Must(t, err)
 				mark, err := os.ReadFile(filepath.Join(dir, "mark"))
-				check(t, err)
+				testbed.Must(t, err)
 				// The mark says up to where the newest log was acknowledged.
 				damage(t, slices.Max(logs), int64(binary.BigEndian.Uint64(mark[16:])))
 			})
@@ -344,16 +344,16 @@ func (r *rig) stateDamaged(t *testing.T) {
 func (r *rig) recovers(t *testing.T, log string) (output string) {
 	t.Helper()
 	copied, err := r.RunState(t.Context(), filepath.Dir(log))
-	check(t, err)
+	testbed.Must(t, err)
 	defer copied.Daemon(gustcluster.ZooKeeper).Stop()
 	state, err := copied.State(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	credentials, err := state.Credentials(t.Context(), r.steady.ID)
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "credentials", r.facts.Credentials, credentials.GetCreds())
 	base, err := state.Storm(t.Context(), r.steady.ID)
-	check(t, err)
+	testbed.Must(t, err)
 	if base == nil {
 		t.Error("the topology is lost")
 	}
@@ -378,15 +378,15 @@ func (r *rig) refuses(t *testing.T, log string) {
 // that nobody was answered for. It is cut off.
 func (r *rig) tornTail(t *testing.T, log string, acked int64) {
 	text, err := os.ReadFile(log)
-	check(t, err)
+	testbed.Must(t, err)
 	copy(text[acked:], text[acked/2:acked/2+40])
-	check(t, os.WriteFile(log, text, 0o600))
+	testbed.Must(t, os.WriteFile(log, text, 0o600))
 	contains(t, "the cluster state", r.recovers(t, log), "truncated an incomplete write at the end of the log", filepath.Base(log))
 }
 
 // cutShort takes away all that was acknowledged.
 func (r *rig) cutShort(t *testing.T, log string, _ int64) {
-	check(t, os.Truncate(log, 40))
+	testbed.Must(t, os.Truncate(log, 40))
 	contains(t, "the cluster state", r.recovers(t, log), "repaired a damaged file from its backup copy", filepath.Base(log), "offset")
 }
 
@@ -398,9 +398,9 @@ func (r *rig) flippedBit(t *testing.T, log string, acked int64) {
 // zeroedMiddle damages the spare alike.
 func (r *rig) zeroedMiddle(t *testing.T, log string, acked int64) {
 	text, err := os.ReadFile(log)
-	check(t, err)
+	testbed.Must(t, err)
 	clear(text[acked/2 : acked/2+64])
-	check(t, os.WriteFile(filepath.Join(filepath.Dir(log), "spare."+filepath.Base(log)), text, 0o600))
-	check(t, os.WriteFile(log, text, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(filepath.Dir(log), "spare."+filepath.Base(log)), text, 0o600))
+	testbed.Must(t, os.WriteFile(log, text, 0o600))
 	r.refuses(t, log)
 }

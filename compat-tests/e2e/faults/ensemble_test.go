@@ -19,7 +19,7 @@ func TestOnAnEnsemble(t *testing.T) {
 	zktest.Need(t)
 	gustcluster.Need(t, testbed.JVMBudget)
 	e, err := zktest.StartEnsemble(t.Context(), t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(e.Stop)
 	short := []string{"storm.zookeeper.session.timeout: 6000"}
 	s := open(t, gustcluster.Options{
@@ -37,7 +37,7 @@ func TestOnAnEnsemble(t *testing.T) {
 			info, err := r.Info(ctx)
 			return err == nil && len(info.Supervisors) == 2, nil // it refuses until it has a session
 		})
-		check(t, r.steady.Flow(t.Context(), 600, lostLimit))
+		testbed.Must(t, r.steady.Flow(t.Context(), 600, lostLimit))
 		r.whole(t)
 	}
 	ofLeader := func(fault func(int)) func(*testing.T) {
@@ -50,7 +50,7 @@ func TestOnAnEnsemble(t *testing.T) {
 			})
 			fault(leader)
 			r.killed(t, gustcluster.Nimbus) // it must find a session and take over without that member
-			check(t, e.Start(t.Context()))
+			testbed.Must(t, e.Start(t.Context()))
 			recovered(t)
 		}
 	}
@@ -65,7 +65,7 @@ func TestOnAnEnsemble(t *testing.T) {
 				_, err := r.Info(ctx)
 				return err != nil && ctx.Err() == nil, nil
 			})
-			check(t, e.Start(t.Context()))
+			testbed.Must(t, e.Start(t.Context()))
 			recovered(t)
 		}},
 		{"SupervisorKilled", r.supervisorKilled},

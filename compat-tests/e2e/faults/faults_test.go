@@ -59,14 +59,6 @@ func tails(t *testing.T, s *gustcluster.Site) {
 	}
 }
 
-// check fails the test on an error.
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // same fails when two values differ.
 func same(t *testing.T, what string, want, got any) {
 	t.Helper()
@@ -80,7 +72,7 @@ func await(t *testing.T, limit time.Duration, what string, holds func(ctx contex
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	check(t, testbed.Await(ctx, what, 50*time.Millisecond, func() (bool, error) { return holds(ctx) }))
+	testbed.Must(t, testbed.Await(ctx, what, 50*time.Millisecond, func() (bool, error) { return holds(ctx) }))
 }
 
 // smallDisk mounts a file system of so many bytes and gives its folder.
@@ -89,7 +81,7 @@ func smallDisk(t *testing.T, size string) string {
 	testbed.NeedRoot(t, "to mount a disk")
 	dir := t.TempDir()
 	unmount, err := gustcluster.MountDisk(dir, size)
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() {
 		if err := unmount(); err != nil {
 			t.Error(err)
@@ -110,7 +102,7 @@ func fill(t *testing.T, dir string) (free func()) {
 		}
 	}
 	t.Cleanup(free)
-	check(t, err)
+	testbed.Must(t, err)
 	return free
 }
 

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // memoryBound is what the whole gust dev may take, in bytes, whatever peers do.
@@ -67,7 +68,7 @@ func (r *rig) hostilePeers(t *testing.T) {
 			peers.beginnings(200, length(1<<31-1), make([]byte, 4<<10)) // 2 GiB
 			peers.beginnings(200, length(1<<20-1), make([]byte, 1<<19)) // half of the largest
 			peers.slowReaders(20)
-			check(t, r.steady.Flow(t.Context(), 20, jvmLimit)) // with all of them open
+			testbed.Must(t, r.steady.Flow(t.Context(), 20, jvmLimit)) // with all of them open
 			peers.close()
 			outstayed := peers.idle(idlers)
 			await(t, jvmLimit, "all idle peers to be let in", func(context.Context) (bool, error) {
@@ -79,12 +80,12 @@ func (r *rig) hostilePeers(t *testing.T) {
 				fds, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", r.Daemon(gustcluster.Dev).PID()))
 				return len(fds)+gone > idlers, err
 			})
-			check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
+			testbed.Must(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 			peers.close()
 		}
 		watch(t)
 	})
-	check(t, r.Daemon(gustcluster.Dev).Ended())
+	testbed.Must(t, r.Daemon(gustcluster.Dev).Ended())
 	contains(t, "the log", r.Daemon(gustcluster.Dev).Output(), "127.0.0.1:") // who sent what could not be read
 }
 
@@ -96,7 +97,7 @@ func raiseFiles(t *testing.T) {
 	t.Helper()
 	limit := syscall.Rlimit{Cur: 20_000, Max: 20_000}
 	var now syscall.Rlimit
-	check(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &now))
+	testbed.Must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &now))
 	if now.Cur >= limit.Cur {
 		return
 	}
@@ -161,7 +162,7 @@ type peers struct {
 func (p *peers) dial() net.Conn {
 	p.t.Helper()
 	conn, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", p.port), 30*time.Second)
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	p.conns = append(p.conns, conn)
 	return conn
 }
@@ -204,7 +205,7 @@ func (p *peers) beginnings(n int, pieces ...[]byte) {
 // hear reads until the listener's answer has come.
 func (p *peers) hear(conn net.Conn) {
 	p.t.Helper()
-	check(p.t, conn.SetReadDeadline(time.Now().Add(jvmLimit)))
+	testbed.Must(p.t, conn.SetReadDeadline(time.Now().Add(jvmLimit)))
 	var heard []byte
 	for piece := make([]byte, 4<<10); !bytes.Contains(heard, []byte(p.answer)); {
 		n, err := conn.Read(piece)
@@ -221,7 +222,7 @@ func (p *peers) slowReaders(n int) {
 	for range n {
 		conn := p.dial()
 		_, err := conn.Write(slices.Concat(p.hello, p.request))
-		check(p.t, err)
+		testbed.Must(p.t, err)
 		p.hear(conn)
 		for range 64 {
 			_ = conn.SetWriteDeadline(time.Now().Add(50 * time.Millisecond))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/netns"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestBrokenLink has a supervisor that Nimbus does not hear, and another one that does.
@@ -22,22 +23,22 @@ func TestBrokenLink(t *testing.T) {
 		Dir: t.TempDir(), Supervisors: network.Hosts, Slots: 1, Center: network.Center, Under: network.Under(),
 	})
 	for _, name := range []string{gustcluster.ZooKeeper, gustcluster.Nimbus, supA} {
-		check(t, s.StartDaemon(t.Context(), name))
+		testbed.Must(t, s.StartDaemon(t.Context(), name))
 	}
 	steady := s.NewSteady("steady", 1)
-	check(t, steady.Submit(t.Context()))
+	testbed.Must(t, steady.Submit(t.Context()))
 	workers, err := steady.Await(t.Context(), jvmLimit)
-	check(t, err)
-	check(t, steady.Flow(t.Context(), 50, jvmLimit))
-	check(t, s.StartDaemon(t.Context(), supB))
+	testbed.Must(t, err)
+	testbed.Must(t, steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, s.StartDaemon(t.Context(), supB))
 
 	heal := network.Cut(supA)
 	cut := time.Now()
 	await(t, jvmLimit, "twice the detection timeout to pass", func(context.Context) (bool, error) { return time.Since(cut) > 10*time.Second, nil })
-	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, steady.Flow(t.Context(), 50, jvmLimit))
 	heal()
 	still, err := steady.Await(t.Context(), jvmLimit)
-	check(t, err)
+	testbed.Must(t, err)
 	same(t, "workers after a broken link to Nimbus", workers, still)
 
 	network.Unplug(supA) // now nobody reaches it

@@ -14,16 +14,17 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestJavaWorkersUnderAZooKeeperLogin(t *testing.T) {
 	s := open(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{
 		"storm.zookeeper.auth.scheme: digest", `storm.zookeeper.auth.payload: "daemons:sesame"`,
 	}})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	steady := s.NewSteady("secured", 1)
-	check(t, steady.Submit(t.Context()))
-	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, steady.Submit(t.Context()))
+	testbed.Must(t, steady.Flow(t.Context(), 50, jvmLimit))
 	anonymous, err := s.State(t.Context())
 	if err == nil {
 		defer anonymous.Close()
@@ -36,10 +37,10 @@ func TestJavaWorkersUnderAZooKeeperLogin(t *testing.T) {
 
 func TestJavaWorkersAuthenticateToEachOther(t *testing.T) {
 	s := open(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"storm.messaging.netty.authentication: true"}})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	steady := s.NewSteady("secured", 2)
-	check(t, steady.Submit(t.Context()))
+	testbed.Must(t, steady.Submit(t.Context()))
 	_, err := steady.Await(t.Context(), jvmLimit)
-	check(t, err)
-	check(t, steady.Flow(t.Context(), 50, lostLimit))
+	testbed.Must(t, err)
+	testbed.Must(t, steady.Flow(t.Context(), 50, lostLimit))
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 )
 
@@ -26,10 +27,10 @@ func TestJavaWorkersOfASecuredZooKeeper(t *testing.T) {
 		more = append(more, key+".path: "+path, key+".password: "+zktest.Password)
 	}
 	s := open(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: more})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	steady := s.NewSteady("secured", 1)
-	check(t, steady.Submit(t.Context()))
-	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, steady.Submit(t.Context()))
+	testbed.Must(t, steady.Flow(t.Context(), 50, jvmLimit))
 }
 
 // Storm's Nimbus stores a topology for gust's supervisor. gust's Nimbus continues with those znodes, and then Storm's with gust's.
@@ -43,14 +44,14 @@ func TestStormAndGustShareASecuredZooKeeper(t *testing.T) {
 	})
 	ctx := t.Context()
 	s.Stock[gustcluster.Nimbus] = true
-	check(t, s.Start(ctx))
+	testbed.Must(t, s.Start(ctx))
 	steady := s.NewSteady("shared", 1)
-	check(t, steady.Submit(ctx))
+	testbed.Must(t, steady.Submit(ctx))
 	for _, stock := range []bool{false, true} {
 		s.Daemon(gustcluster.Nimbus).Stop()
 		s.Stock[gustcluster.Nimbus] = stock
-		check(t, s.StartDaemon(ctx, gustcluster.Nimbus))
-		check(t, steady.Flow(ctx, 50, jvmLimit))
+		testbed.Must(t, s.StartDaemon(ctx, gustcluster.Nimbus))
+		testbed.Must(t, steady.Flow(ctx, 50, jvmLimit))
 		if id, err := s.TopologyID(ctx, steady.Name); err != nil || id != steady.ID {
 			t.Fatalf("Nimbus lists %q: %v", id, err)
 		}
@@ -62,8 +63,8 @@ func TestStormsSupervisorUnderAZooKeeperLogin(t *testing.T) {
 		Dir: t.TempDir(), Slots: 1, Supervisors: map[string]string{"one": "localhost"}, Stock: map[string]bool{"one": true},
 		More: []string{"storm.zookeeper.auth.scheme: digest", `storm.zookeeper.auth.payload: "daemons:sesame"`, "gust.zookeeper.login.required: true"},
 	})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	steady := s.NewSteady("shared", 1)
-	check(t, steady.Submit(t.Context()))
-	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+	testbed.Must(t, steady.Submit(t.Context()))
+	testbed.Must(t, steady.Flow(t.Context(), 50, jvmLimit))
 }

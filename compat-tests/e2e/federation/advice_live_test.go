@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func startWithoutJava(t *testing.T, conf string, names ...string) []*gustcluster.Site {
@@ -50,11 +51,11 @@ func succeeds(t *testing.T, s *gustcluster.Site, line string) {
 // endRows kills the topology of submitKeeper, and removes what its components have noted.
 func (r *rows) endRows(sites ...*gustcluster.Site) (file string) {
 	r.Helper()
-	must(r.T, sites[0].KillTopology(r.Context(), "rows"))
+	testbed.Must(r.T, sites[0].KillTopology(r.Context(), "rows"))
 	for _, s := range sites {
 		awaitWorkers(r.T, s, 0)
 	}
-	must(r.T, os.Remove(filepath.Join(r.dir, "once")), os.Truncate(filepath.Join(r.dir, "limit"), 0))
+	testbed.Must(r.T, os.Remove(filepath.Join(r.dir, "once")), os.Truncate(filepath.Join(r.dir, "limit"), 0))
 	return filepath.Join(r.dir, "rows.yaml")
 }
 
@@ -81,7 +82,7 @@ func TestTheStateOfAPeersFormerUserIsRemovedAsAdvised(t *testing.T) {
 	for _, daemon := range []string{gustcluster.Nimbus, gustcluster.Gateway} {
 		path := filepath.Join(us.ConfDir(daemon), "storm.yaml")
 		text, err := os.ReadFile(path)
-		must(t, err, os.WriteFile(path, []byte(strings.Replace(string(text), "may: [run]", "may: [run], user: partner", 1)), 0o600))
+		testbed.Must(t, err, os.WriteFile(path, []byte(strings.Replace(string(text), "may: [run]", "may: [run], user: partner", 1)), 0o600))
 	}
 	configure(t, us, "")
 	succeeds(t, eu, "submit "+file)
@@ -103,8 +104,8 @@ func TestTasksSlideAwayFromABlockedBorder(t *testing.T) {
 	}
 	r.allow(50)
 	awaitArrivals(50)
-	must(t, us.Crash())
-	must(t, os.Truncate(filepath.Join(r.dir, "limit"), 100))
+	testbed.Must(t, us.Crash())
+	testbed.Must(t, os.Truncate(filepath.Join(r.dir, "limit"), 100))
 	slide := advised(t, eu, "top --once", "no tuples pass to site us", "slide")
 	command(t, eu, strings.Replace(slide, "SITE", "asia", 1))
 	awaitArrivals(100)
@@ -141,7 +142,7 @@ func TestATaskReachesAnotherSiteAsAdvised(t *testing.T) {
 	for _, daemon := range []string{gustcluster.Nimbus, gustcluster.Gateway} {
 		path := filepath.Join(confOf(asia, daemon), "storm.yaml")
 		text, err := os.ReadFile(path)
-		must(t, err, os.WriteFile(path, []byte(strings.ReplaceAll(string(text), "may: [run]", "may: []")), 0o600))
+		testbed.Must(t, err, os.WriteFile(path, []byte(strings.ReplaceAll(string(text), "may: [run]", "may: []")), 0o600))
 	}
 	configure(t, asia, "")
 	y := newTally(t, eu)

@@ -57,9 +57,9 @@ func newTally(t *testing.T, home *gustcluster.Site) *tally {
 	y := &tally{T: t, home: home, dir: t.TempDir()}
 	resources := filepath.Join(y.dir, "resources")
 	library, err := os.ReadFile("../../../build/multilang/storm.py")
-	must(t, err, os.CopyFS(resources, os.DirFS("testdata/tally")))
-	must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../../stateapi/python/gust_state")))
-	must(t, os.WriteFile(filepath.Join(resources, "storm.py"), library, 0o600), os.WriteFile(filepath.Join(y.dir, "acked"), nil, 0o600))
+	testbed.Must(t, err, os.CopyFS(resources, os.DirFS("testdata/tally")))
+	testbed.Must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../../stateapi/python/gust_state")))
+	testbed.Must(t, os.WriteFile(filepath.Join(resources, "storm.py"), library, 0o600), os.WriteFile(filepath.Join(y.dir, "acked"), nil, 0o600))
 	return y
 }
 
@@ -69,13 +69,13 @@ func (y *tally) submit(v tallyVersion) string {
 	path := filepath.Join(y.dir, "tally.yaml")
 	text := fmt.Sprintf(tallied, y.dir, v.fault, cmp.Or(v.ackers, 1), cmp.Or(v.spoutSite, "eu"), cmp.Or(v.bolt, "tally"), cmp.Or(v.boltSite, "us"),
 		cmp.Or(v.tasks, 2))
-	must(y.T, os.WriteFile(path, []byte(text), 0o600))
+	testbed.Must(y.T, os.WriteFile(path, []byte(text), 0o600))
 	return "submit " + path + " --update"
 }
 
 func (y *tally) acked() []string {
 	text, err := os.ReadFile(filepath.Join(y.dir, "acked"))
-	must(y.T, err)
+	testbed.Must(y.T, err)
 	lines := strings.Split(string(text), "\n")
 	return lines[:len(lines)-1]
 }
@@ -89,7 +89,7 @@ func (y *tally) awaitAcks() {
 // jam makes the bolt of a version with the fault "fail" stop, and waits until acked tuples have piled up for it.
 func (y *tally) jam() {
 	y.Helper()
-	must(y.T, os.WriteFile(filepath.Join(y.dir, "stuck"), nil, 0o600))
+	testbed.Must(y.T, os.WriteFile(filepath.Join(y.dir, "stuck"), nil, 0o600))
 	y.awaitAcks()
 }
 
@@ -98,7 +98,7 @@ func (y *tally) awaitAll(tasks int) {
 	y.Helper()
 	y.awaitAcks()
 	id, err := y.home.TopologyID(y.Context(), "tally")
-	must(y.T, err)
+	testbed.Must(y.T, err)
 	missing := y.acked()
 	defer func() { y.Logf("%d of %d acked events are missing", len(missing), len(y.acked())) }()
 	poll().Check(y.T, "all acked events to be in the states of "+id, func() (bool, error) {
@@ -108,7 +108,7 @@ func (y *tally) awaitAll(tasks int) {
 		for _, file := range files {
 			var state map[string][]string
 			text, err := os.ReadFile(file)
-			must(y.T, err, json.Unmarshal(text, &state))
+			testbed.Must(y.T, err, json.Unmarshal(text, &state))
 			for key, events := range state {
 				if holders[key] != "" {
 					return false, fmt.Errorf("%s is in %s and in %s", key, holders[key], file)
@@ -159,7 +159,7 @@ func TestBufferedTuplesOutlastBadVersions(t *testing.T) {
 
 	for _, escape := range []func() string{func() string { return "rollback tally" }, func() string { return y.submit(tallyVersion{ackers: 3}) }} {
 		t.Log("a version gets stuck after its trial, and is replaced")
-		must(t, os.Remove(filepath.Join(y.dir, "stuck")))
+		testbed.Must(t, os.Remove(filepath.Join(y.dir, "stuck")))
 		command(t, eu, y.submit(tallyVersion{fault: "fail", ackers: 2}))
 		y.jam()
 		t.Log(command(t, eu, escape()))
@@ -317,7 +317,7 @@ func TestARenameThatAMemberCannotMakeIsRolledBack(t *testing.T) {
 	command(t, eu, y.submit(tallyVersion{bolt: "first"}))
 	y.awaitAll(2)
 	command(t, eu, y.submit(tallyVersion{})+" --remove first")
-	must(t, os.Truncate(filepath.Join(y.dir, "acked"), 0))
+	testbed.Must(t, os.Truncate(filepath.Join(y.dir, "acked"), 0))
 	y.awaitAll(2)
 	y.fails(y.submit(tallyVersion{bolt: "first"})+" --rename tally=first", "was rolled back to version 2", "cannot rename tally to first")
 	y.awaitAll(2)
@@ -329,13 +329,13 @@ func TestAReleasedGatewayKeepsAVersionWithBufferedTuples(t *testing.T) {
 	us := all[1]
 	us.Daemon(gustcluster.Gateway).Stop()
 	us.Binary = releasedapi.Binary(t, "0.3.0")
-	must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
 	y := newTally(t, eu)
 	command(t, eu, y.submit(tallyVersion{spoutSite: "us", boltSite: "eu"}))
 	y.awaitAll(2)
 	t.Log(command(t, eu, y.submit(tallyVersion{spoutSite: "us", boltSite: "eu", fault: "fail", tasks: 3})))
 	y.jam()
 	y.fails("rollback tally", "that an update would lose, because site us")
-	must(t, os.Remove(filepath.Join(y.dir, "stuck")))
+	testbed.Must(t, os.Remove(filepath.Join(y.dir, "stuck")))
 	y.awaitAll(3)
 }

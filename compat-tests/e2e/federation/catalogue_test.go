@@ -55,12 +55,12 @@ type catalogue struct {
 func submitCatalogue(t *testing.T, s *gustcluster.Site, broker *kafkatest.Broker, name string, conf map[string]string) *catalogue {
 	t.Helper()
 	c := &catalogue{T: t, dir: t.TempDir()}
-	must(t, os.WriteFile(filepath.Join(c.dir, "steps"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(c.dir, "steps"), nil, 0o600))
 	spout := broker.Jars + "/spout/*"
 	args := []string{name, c.dir, "compat.kafka=" + broker.Plain, "topology.classpath=" + spout}
 	path := testbed.Need(t, harness.Jar) + ":" + spout
 	_, err := harness.Submit(t.Context(), s.Dir, harness.Submission{Path: path, Main: "org.gust.compat.Catalogue", Args: args, Conf: conf})
-	must(t, err)
+	testbed.Must(t, err)
 	return c
 }
 
@@ -69,7 +69,7 @@ func (c *catalogue) advanceTo(step int) {
 	c.Helper()
 	for c.steps < step {
 		c.steps++
-		must(c.T, os.Truncate(filepath.Join(c.dir, "steps"), int64(c.steps)))
+		testbed.Must(c.T, os.Truncate(filepath.Join(c.dir, "steps"), int64(c.steps)))
 		poll().Check(c.T, fmt.Sprint("the acks of step ", c.steps), func() (bool, error) {
 			book, err := ledger.Read(c.dir)
 			return len(book.Verb("rows", "acked")) >= min(c.steps, catalogueSteps)*rowsPerStep, err
@@ -110,11 +110,11 @@ func startLinked(t *testing.T) (eu *gustcluster.Site, link *testbed.Forwarder) {
 	t.Helper()
 	dir := t.TempDir()
 	ports, err := testbed.Ports(2)
-	must(t, err)
+	testbed.Must(t, err)
 	inner, err := testbed.PortRanges(2, 10)
-	must(t, err)
+	testbed.Must(t, err)
 	link, err = testbed.NewForwarder(t.Context(), fmt.Sprint("127.0.0.1:", ports[0]))
-	must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
+	testbed.Must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
 	t.Cleanup(link.Close)
 	for i, side := range []struct{ name, peer, address string }{{"us", "eu", ""}, {"eu", "us", link.Addr()}} {
 		certificate, key := sites.Files(dir, side.name)
@@ -128,7 +128,7 @@ func startLinked(t *testing.T) (eu *gustcluster.Site, link *testbed.Forwarder) {
 				fmt.Sprintf("gust.federation.peers: [{name: %s, address: %q, certificate: %q, may: [run]}]", side.peer, side.address, other),
 			},
 		})
-		must(t, eu.Start(t.Context()), eu.StartDaemon(t.Context(), gustcluster.Gateway))
+		testbed.Must(t, eu.Start(t.Context()), eu.StartDaemon(t.Context(), gustcluster.Gateway))
 	}
 	return eu, link
 }
@@ -136,14 +136,14 @@ func startLinked(t *testing.T) (eu *gustcluster.Site, link *testbed.Forwarder) {
 func startCatalogueBroker(t *testing.T) *kafkatest.Broker {
 	t.Helper()
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir()})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
 	var values []string
 	for i := range catalogueRecords / 2 {
 		values = append(values, strconv.Itoa(i))
 	}
-	must(t, broker.CreateTopic(t.Context(), "sentences", 2))
-	must(t, broker.Produce(t.Context(), "sentences", 0, values...), broker.Produce(t.Context(), "sentences", 1, values...))
+	testbed.Must(t, broker.CreateTopic(t.Context(), "sentences", 2))
+	testbed.Must(t, broker.Produce(t.Context(), "sentences", 0, values...), broker.Produce(t.Context(), "sentences", 1, values...))
 	return broker
 }
 
@@ -155,7 +155,7 @@ func TestACatalogueComputesTheSameAcrossABorder(t *testing.T) {
 	broker := startCatalogueBroker(t)
 	eu, link := startLinked(t)
 	want := submitCatalogue(t, eu, broker, "whole", map[string]string{"gust.worker.java.fast": "false"}).results()
-	must(t, eu.KillTopology(t.Context(), "whole"))
+	testbed.Must(t, eu.KillTopology(t.Context(), "whole"))
 
 	placement := `{"*": "us", "rows": ["eu", "us"], "relay": ["eu", "us"], "kafka": "eu"}`
 	run := submitCatalogue(t, eu, broker, "divided", map[string]string{"gust.topology.sites": placement})

@@ -12,19 +12,20 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestACycleThroughTwoSitesOutlastsFullBuffers(t *testing.T) {
 	const rows = 5000 // They are 50 times as large as a buffer.
 	eu := start(t, `gust.topology.sites: {"*": eu, far: us}`, "eu", "us")[0]
 	out := t.TempDir()
-	must(t, eu.JavaSubmit(t.Context(), "org.gust.compat.Circling", "circling", out, "compat.rows=5000", "topology.max.spout.pending=400"))
+	testbed.Must(t, eu.JavaSubmit(t.Context(), "org.gust.compat.Circling", "circling", out, "compat.rows=5000", "topology.max.spout.pending=400"))
 	var largest int64
 	var done int
 	defer func() { t.Logf("%d rows are done, and the largest buffer had %d bytes", done, largest) }()
 	poll().Check(t, "all rows to finish their laps", func() (bool, error) {
 		var report sitestore.Report
-		must(t, json.Unmarshal([]byte(command(t, eu, "site ls --json")), &report))
+		testbed.Must(t, json.Unmarshal([]byte(command(t, eu, "site ls --json")), &report))
 		for _, part := range report.Parts {
 			for _, flow := range part.Flows {
 				largest = max(largest, flow.Waiting)

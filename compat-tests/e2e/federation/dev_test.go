@@ -32,14 +32,14 @@ func TestThreeSitesOnOneMachine(t *testing.T) {
 	ports, err4 := testbed.Ports(4)
 	var empty bytes.Buffer
 	link, own := filepath.Join(dir, "storm"), filepath.Join(dir, "empty.jar")
-	must(t, err, err2, err3, err4, zip.NewWriter(&empty).Close(), os.WriteFile(own, empty.Bytes(), 0o600), os.Symlink(gust, link))
+	testbed.Must(t, err, err2, err3, err4, zip.NewWriter(&empty).Close(), os.WriteFile(own, empty.Bytes(), 0o600), os.Symlink(gust, link))
 	argv := []string{gust, "dev", "--dir", filepath.Join(dir, "sites"), "--sites", "3", "-c", "topology.worker.childopts=-Xmx128m"}
 	for i, key := range []string{"nimbus.thrift.port", "storm.zookeeper.port", "supervisor.thrift.port", "gust.federation.port"} {
 		argv = append(argv, "-c", fmt.Sprint(key, "=", ports[i]))
 	}
 	env := []string{"STORM_HOME=" + home}
 	dev, err := testbed.Start(testbed.Command{Name: "dev", Log: filepath.Join(dir, "dev.out"), Env: env, Argv: argv})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() {
 		if dev.Stop(); t.Failed() {
 			t.Log(testbed.Tail(dev.Log))
@@ -57,10 +57,10 @@ func TestThreeSitesOnOneMachine(t *testing.T) {
 		return string(said)
 	}
 	nimbus, err := leader.Dial(ctx, leader.Config{Seeds: []string{fmt.Sprint("localhost:", ports[0])}})
-	must(t, err)
-	defer func() { must(t, nimbus.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, nimbus.Close()) }()
 	reaches := func(session, content string) func() (bool, error) {
-		must(t, nimbus.UploadBlobChunk(ctx, session, []byte(content)), nimbus.FinishBlobUpload(ctx, session))
+		testbed.Must(t, nimbus.UploadBlobChunk(ctx, session, []byte(content)), nimbus.FinishBlobUpload(ctx, session))
 		return func() (bool, error) {
 			links, err := filepath.Glob(filepath.Join(dir, "sites", "asia", "local", "workers", "*", "model"))
 			if len(links) == 0 {
@@ -71,7 +71,7 @@ func TestThreeSitesOnOneMachine(t *testing.T) {
 		}
 	}
 	session, err := nimbus.BeginCreateBlob(ctx, "model", &storm.SettableBlobMeta{})
-	must(t, err)
+	testbed.Must(t, err)
 	first := reaches(session, "first")
 
 	in("eu", link, "jar", own, "org.gust.compat.WordCount", "words", string(out), "compat.rows=200000", "compat.pause.ms=5", "topology.message.timeout.secs=10",
@@ -80,7 +80,7 @@ func TestThreeSitesOnOneMachine(t *testing.T) {
 	out.counted(t)
 	poll().Check(t, "the blob in the folder of asia's worker", first)
 	session, err = nimbus.BeginUpdateBlob(ctx, "model")
-	must(t, err)
+	testbed.Must(t, err)
 	poll().Check(t, "its update", reaches(session, "second"))
 
 	t.Log(in("eu", gust, "slide", "eu/words", "asia/count", "--to", "us"))

@@ -46,7 +46,7 @@ func (l eventLog) awaitOnce(t *testing.T, bolt string, ids []string) {
 func submitEventTime(t *testing.T, s *gustcluster.Site, out eventLog) (output string) {
 	t.Helper()
 	home, err := testbed.Home()
-	must(t, err)
+	testbed.Must(t, err)
 	classes := t.TempDir()
 	jar := filepath.Join(t.TempDir(), "events.jar")
 	for _, argv := range [][]string{
@@ -69,7 +69,7 @@ func awaitFlow(t *testing.T, s *gustcluster.Site, what string, holds func(f *mon
 	t.Helper()
 	poll().Check(t, what, func() (bool, error) {
 		var f monitor.Flow
-		must(t, json.Unmarshal([]byte(command(t, s, "topology events --json")), &f))
+		testbed.Must(t, json.Unmarshal([]byte(command(t, s, "topology events --json")), &f))
 		return holds(&f), nil
 	})
 }
@@ -91,7 +91,7 @@ func TestEventTimeWindowsWaitForASiteThatIsCutOff(t *testing.T) {
 		}
 		network.Place(name, &options)
 		s := gustcluster.Prepare(t, options)
-		must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+		testbed.Must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
 		eu = s
 	}
 	out := eventLog(t.TempDir())
@@ -100,7 +100,7 @@ func TestEventTimeWindowsWaitForASiteThatIsCutOff(t *testing.T) {
 	}
 	const tasks = 16 // The join notes nothing.
 	poll().Check(t, "all tasks to start", func() (bool, error) { return len(out.of("started")) >= tasks, nil })
-	must(t, os.WriteFile(filepath.Join(string(out), "go"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(string(out), "go"), nil, 0o600))
 	poll().Check(t, "the first windows", func() (bool, error) { return len(out.of("joined")) > 0 && len(out.of("divided")) > 0, nil })
 	if text := command(t, eu, "explain events --no-fields"); !strings.Contains(strings.Join(strings.Fields(text), " "), "us far default join eu") {
 		t.Errorf("gust explain does not list the stream from far to join:\n%s", text)

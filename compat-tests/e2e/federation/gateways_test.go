@@ -46,14 +46,14 @@ func listBothAddresses(t *testing.T, s *gustcluster.Site, peer string) {
 	text, err := os.ReadFile(path)
 	text = regexp.MustCompile(`name: `+peer+`, address: "localhost:(\d+)"`).
 		ReplaceAll(text, []byte(`name: `+peer+`, addresses: ["127.0.0.1:${1}", "127.0.0.2:${1}"]`))
-	must(t, err, os.WriteFile(path, text, 0o600))
+	testbed.Must(t, err, os.WriteFile(path, text, 0o600))
 }
 
 func workerPIDs(t *testing.T, sites ...*gustcluster.Site) (pids []int) {
 	t.Helper()
 	for _, s := range sites {
 		workers, err := s.Workers()
-		must(t, err)
+		testbed.Must(t, err)
 		for _, w := range workers {
 			pids = append(pids, w.PID)
 		}
@@ -80,7 +80,7 @@ func TestWordCountOverTheFailoversOfAGateway(t *testing.T) {
 
 	t.Log("the active gateway dies with acked tuples on its disk, which the standby has mirrored or gets when it returns")
 	gateways.processes[0].Kill()
-	must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
 	awaitText(t, eu, "events", "the gateway on 127.0.0.2 has replaced the one on 127.0.0.1")
 	out.acked(t)
 	gateways.start(t, 0)
@@ -150,7 +150,7 @@ func TestStateIsReplicatedOverTheFailoversOfGateways(t *testing.T) {
 	ofEU.processes[1].Kill()
 	ofUS.processes[0].Kill()
 	ofUS.processes[1].Kill()
-	must(t, us.Crash())
+	testbed.Must(t, us.Crash())
 	ofEU.start(t, 0)
 	awaitRoles(t, eu, 0, "unreachable 1")
 	if text, err := try(t, eu, "slide counting --from us --to eu"); err == nil || !strings.Contains(text, "no complete replica") {
@@ -220,7 +220,7 @@ func TestAckedTuplesOutlastTheDiskOfAGateway(t *testing.T) {
 
 	t.Log("the active gateway is lost with its disk")
 	gateways.processes[0].Kill()
-	must(t, os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/gateway"), os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/gateway-states"),
+	testbed.Must(t, os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/gateway"), os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/gateway-states"),
 		os.RemoveAll(eu.LocalDir(gustcluster.Gateway)+"/streams"))
 	awaitRoles(t, eu, 1, "unreachable 0 - behind")
 	awaitText(t, eu, "site ls", replica)
@@ -229,7 +229,7 @@ func TestAckedTuplesOutlastTheDiskOfAGateway(t *testing.T) {
 	// The spout stops, so that new tuples cannot make up for lost ones.
 	command(t, eu, "storm deactivate counting")
 	poll().Check(t, "the spout to stop", func() (bool, error) { return notes("spout.notes", "stop") > 0, nil })
-	must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
 	poll().Check(t, "the bolt to count every acked tuple", func() (bool, error) {
 		text, err := os.ReadFile(filepath.Join(out, "linked"))
 		fields := strings.Fields(string(text))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestHelpersBetweenJavaNeighbours(t *testing.T) {
@@ -20,12 +21,12 @@ func TestHelpersBetweenJavaNeighbours(t *testing.T) {
 		Dir: t.TempDir(), Supervisors: map[string]string{"one": "localhost"}, Slots: 2,
 		More: []string{"gust.topology.copies: {split: {merge: ordered, most: 1}}"},
 	})
-	must(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	out := books(t.TempDir())
 	if err := s.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "java", string(out)); err == nil || !strings.Contains(err.Error(), "do not support scale-out") {
 		t.Errorf("a Java bolt with copies: %v", err)
 	}
-	must(t, s.JavaSubmit(t.Context(), "org.gust.compat.PythonWordCount", "words", string(out), "compat.rows=1000", "topology.message.timeout.secs=120"))
+	testbed.Must(t, s.JavaSubmit(t.Context(), "org.gust.compat.PythonWordCount", "words", string(out), "compat.rows=1000", "topology.message.timeout.secs=120"))
 	poll().Check(t, "a route", func() (bool, error) {
 		_, err := try(t, s, "copy words split")
 		return err == nil, nil
@@ -41,7 +42,8 @@ func TestHelpersBetweenJavaNeighbours(t *testing.T) {
 		t.Errorf("%d words came twice", twice)
 	}
 	pids, err := filepath.Glob(filepath.Join(s.LocalDir("one"), "workers", "*", "pids", "*"))
-	if must(t, err); len(pids) != 6 {
+	testbed.Must(t, err)
+	if len(pids) != 6 {
 		t.Errorf("two workers, two children and their two copies should run: %v", pids)
 	}
 }

@@ -51,7 +51,7 @@ type rows struct {
 
 func (r *rows) acked() int64 {
 	info, err := os.Stat(filepath.Join(r.dir, "acked"))
-	must(r.T, err)
+	testbed.Must(r.T, err)
 	return info.Size()
 }
 
@@ -95,7 +95,7 @@ func (r *rows) alone() results {
 func (r *rows) seen() results {
 	got := results{map[string]int64{}, map[string][]int64{}}
 	text, err := os.ReadFile(filepath.Join(r.dir, "seen"))
-	must(r.T, err)
+	testbed.Must(r.T, err)
 	for line := range strings.Lines(string(text)) {
 		var from, key string
 		var n int64
@@ -128,7 +128,7 @@ func (r *rows) await(allow func(got, want results)) {
 
 func (r *rows) ran(bolt string) int {
 	files, err := filepath.Glob(filepath.Join(r.dir, "ran."+bolt+".*"))
-	must(r.T, err)
+	testbed.Must(r.T, err)
 	return len(files)
 }
 
@@ -140,9 +140,9 @@ func submitRows(t *testing.T, s *gustcluster.Site) *rows {
 		text += "  - {id: " + id + ", command: python3 bolt.py, inputs: [{from: rows, fields: [key]}], fields: [key, value]}\n"
 	}
 	library, err := os.ReadFile("../../../build/multilang/storm.py")
-	must(t, err, os.CopyFS(filepath.Join(r.dir, "resources"), os.DirFS("testdata/copies")))
+	testbed.Must(t, err, os.CopyFS(filepath.Join(r.dir, "resources"), os.DirFS("testdata/copies")))
 	for name, content := range map[string]string{"resources/storm.py": string(library), "rows.yaml": fmt.Sprintf(text, r.dir), "limit": "", "acked": "", "seen": ""} {
-		must(t, os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
 	}
 	command(t, s, "submit "+filepath.Join(r.dir, "rows.yaml"))
 	return r
@@ -190,7 +190,7 @@ func TestHelpersInASecondSite(t *testing.T) {
 	}
 
 	t.Log("copies come by command and by the policy, under load")
-	must(t, os.WriteFile(filepath.Join(r.dir, "slow"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(r.dir, "slow"), nil, 0o600))
 	left := []string{"sum --by keys", "min --by keys", "max --by range", "ordered --by keys"}
 	r.flow("all copies to run", func() bool {
 		left = slices.DeleteFunc(left, func(line string) bool {
@@ -198,7 +198,7 @@ func TestHelpersInASecondSite(t *testing.T) {
 			return err == nil
 		})
 		if r.ran("concat") == 2 {
-			must(t, os.RemoveAll(filepath.Join(r.dir, "slow")))
+			testbed.Must(t, os.RemoveAll(filepath.Join(r.dir, "slow")))
 		}
 		return r.ran("sum")+r.ran("min")+r.ran("max")+r.ran("concat")+r.ran("ordered") == 13
 	})
@@ -214,7 +214,7 @@ func TestHelpersInASecondSite(t *testing.T) {
 	r.flow("rows before and after its death", func() bool {
 		if !killed && r.acked() > from {
 			killed = true
-			must(t, far.Kill())
+			testbed.Must(t, far.Kill())
 		}
 		return r.acked() > from+600
 	})

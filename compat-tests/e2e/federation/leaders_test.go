@@ -34,10 +34,10 @@ func withTwoNimbuses(t *testing.T, s *gustcluster.Site) *pair {
 	s.Daemon("one").Stop()
 	s.Daemon(gustcluster.Gateway).Stop()
 	nimbuses := startPair(t, s, gustcluster.Nimbus, "nimbus.seeds: "+bothHosts, "storm.zookeeper.session.timeout: 6000")
-	must(t, s.StartDaemon(t.Context(), gustcluster.UI))
+	testbed.Must(t, s.StartDaemon(t.Context(), gustcluster.UI))
 	awaitLeader(t, s, "Not a Leader")
 	_, err := s.Launch("one")
-	must(t, err, s.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, err, s.StartDaemon(t.Context(), gustcluster.Gateway))
 	return nimbuses
 }
 
@@ -47,13 +47,13 @@ func awaitLeader(t *testing.T, s *gustcluster.Site, other string) (leader int) {
 	t.Helper()
 	poll().Check(t, "the UI to show a leader", func() (bool, error) {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/api/v1/nimbus/summary", s.UIPort), nil)
-		must(t, err)
+		testbed.Must(t, err)
 		response, err := http.DefaultClient.Do(request)
-		must(t, err)
+		testbed.Must(t, err)
 		var page struct {
 			Nimbuses []struct{ Host, Status string }
 		}
-		must(t, json.NewDecoder(response.Body).Decode(&page), response.Body.Close())
+		testbed.Must(t, json.NewDecoder(response.Body).Decode(&page), response.Body.Close())
 		status := map[string]string{}
 		for _, n := range page.Nimbuses {
 			status[n.Host] = n.Status
@@ -95,9 +95,9 @@ func awaitStep(t *testing.T, s *gustcluster.Site, to string, step int) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	state, err := s.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
-	must(t, testbed.Await(ctx, slideSteps()[step], 2*time.Millisecond, func() (bool, error) {
+	testbed.Must(t, testbed.Await(ctx, slideSteps()[step], 2*time.Millisecond, func() (bool, error) {
 		records, err := sitestore.New(state).Topologies(ctx)
 		return len(records) == 1 && stepOf(records[0].Plan.Placement, to) >= step, err
 	}))
@@ -155,7 +155,7 @@ func slideUnderFaults(t *testing.T, program, role, fault string) {
 		} else {
 			victim.processes[leader].Signal(syscall.SIGSTOP)
 		}
-		must(t, <-result)
+		testbed.Must(t, <-result)
 		counts()
 		if awaitLeader(t, victim.site, "") == leader {
 			t.Errorf("the UI still shows the %s Nimbus as the leader", fault)

@@ -41,9 +41,9 @@ func startApart(t *testing.T, terms string) apart {
 		certificate, _ := sites.Files(dir, name)
 		return fmt.Sprintf(`  - {name: %s, address: %q, certificate: %q, %s}`, name, address, certificate, terms)
 	}
-	must(t, sites.NewIdentity(dir, "mars"))
+	testbed.Must(t, sites.NewIdentity(dir, "mars"))
 	for i, from := range names {
-		must(t, sites.NewIdentity(dir, from))
+		testbed.Must(t, sites.NewIdentity(dir, from))
 		peers[from] = append(peers[from], peer("mars", "localhost:1"))
 		for _, to := range names[i+1:] {
 			line, ofFrom, ofTo := network.Link(from, to, uint64(len(a.lines)))
@@ -63,14 +63,15 @@ func startApart(t *testing.T, terms string) apart {
 			}, peers[name]...),
 		})
 		t.Cleanup(func() {
-			if must(t, s.Stop()); t.Failed() {
+			testbed.Must(t, s.Stop())
+			if t.Failed() {
 				t.Log(name, testbed.Tail(filepath.Join(s.Dir, gustcluster.Gateway+".out")))
 			}
 		})
-		must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+		testbed.Must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
 		a.sites[name] = s
 	}
-	must(t, a.sites["eu"].JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(a.books), "compat.rows=1000000", "compat.pause.ms=5",
+	testbed.Must(t, a.sites["eu"].JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(a.books), "compat.rows=1000000", "compat.pause.ms=5",
 		"topology.message.timeout.secs=60"))
 	a.acked(t)
 	a.counted(t)
@@ -88,7 +89,7 @@ func (a apart) asiaIs(t *testing.T, what string, holds func(sites.Status) bool) 
 	t.Helper()
 	ctx := t.Context()
 	state, err := a.sites["eu"].State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	poll().Check(t, "asia to be "+what, func() (bool, error) {
 		r, err := sitestore.New(state).Report(ctx)
@@ -109,12 +110,12 @@ func (a apart) shown(t *testing.T, stale string, above int64) (counted int64) {
 	t.Helper()
 	eu := a.sites["eu"]
 	id, err := eu.TopologyID(t.Context(), "words")
-	must(t, err)
+	testbed.Must(t, err)
 	poll().Check(t, fmt.Sprintf("more than %d counts, with %q stale", above, stale), func() (bool, error) {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://%s:%d/api/v1/topology/%s", eu.Center, eu.UIPort, id), http.NoBody)
-		must(t, err)
+		testbed.Must(t, err)
 		answer, err := http.DefaultClient.Do(r)
-		must(t, err)
+		testbed.Must(t, err)
 		var page struct {
 			WorkersTotal int
 			Spouts       []struct{ Executors, Acked int64 }
@@ -127,7 +128,7 @@ func (a apart) shown(t *testing.T, stale string, above int64) (counted int64) {
 				Stale bool
 			}
 		}
-		must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close())
+		testbed.Must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close())
 		marked := ""
 		for _, s := range page.Sites {
 			if s.Stale {
@@ -143,7 +144,8 @@ func (a apart) shown(t *testing.T, stale string, above int64) (counted int64) {
 		return whole && marked == stale && counted > above, nil
 	})
 	book, err := ledger.Read(string(a.books))
-	if must(t, err); counted > int64(len(book["count"]))+100 { // a sample stands for 20 tuples
+	testbed.Must(t, err)
+	if counted > int64(len(book["count"]))+100 { // a sample stands for 20 tuples
 		t.Errorf("%d counts are shown, %d were made", counted, len(book["count"]))
 	}
 	return counted
@@ -157,7 +159,7 @@ func seenDirectly(s sites.Status) bool { return s.Up && len(s.Via) == 0 }
 func TestWordCountOverBadLines(t *testing.T) {
 	gustcluster.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	a := startApart(t, "may: [run]")
-	must(t, a.sites["eu"].StartDaemon(t.Context(), gustcluster.UI))
+	testbed.Must(t, a.sites["eu"].StartDaemon(t.Context(), gustcluster.UI))
 	shown := a.shown(t, "", 0)
 	for _, c := range [][2]netem.Conditions{{cutLine, goodLine}, {goodLine, cutLine}, {cutLine, cutLine}} {
 		t.Logf("cut to asia: %t, from asia: %t", c[0] == cutLine, c[1] == cutLine)
@@ -205,19 +207,19 @@ func TestWordCountThroughARelayAndOverTheLossOfDaemonsAndOfASite(t *testing.T) {
 		s := a.sites[name]
 		s.Daemon(gustcluster.Nimbus).Kill()
 		s.Daemon(gustcluster.Gateway).Kill()
-		must(t, s.StartDaemon(t.Context(), gustcluster.Gateway))
+		testbed.Must(t, s.StartDaemon(t.Context(), gustcluster.Gateway))
 		a.acked(t)
 		a.counted(t)
-		must(t, s.StartDaemon(t.Context(), gustcluster.Nimbus))
+		testbed.Must(t, s.StartDaemon(t.Context(), gustcluster.Nimbus))
 	}
 
 	t.Log("asia loses its power: not even the ends of its connections get out")
 	asia := a.sites["asia"]
 	a.set(cutLine, cutLine)
-	must(t, asia.Crash())
+	testbed.Must(t, asia.Crash())
 	a.asiaIs(t, "away", seenAway)
 	a.acked(t)
 	a.set(goodLine, goodLine)
-	must(t, asia.Start(t.Context()), asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, asia.Start(t.Context()), asia.StartDaemon(t.Context(), gustcluster.Gateway))
 	a.counted(t)
 }

@@ -42,7 +42,7 @@ func configure(t *testing.T, s *gustcluster.Site, lines string) {
 		path := filepath.Join(s.Dir, "confs", daemon, "storm.yaml")
 		text, err := os.ReadFile(path)
 		s.Daemon(daemon).Stop()
-		must(t, err, os.WriteFile(path, append(text, lines...), 0o600), s.StartDaemon(t.Context(), daemon))
+		testbed.Must(t, err, os.WriteFile(path, append(text, lines...), 0o600), s.StartDaemon(t.Context(), daemon))
 	}
 }
 

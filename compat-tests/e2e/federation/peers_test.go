@@ -31,7 +31,7 @@ func reconfigure(t *testing.T, s *gustcluster.Site, pairs ...string) {
 	path := filepath.Join(s.Dir, "confs", gustcluster.Gateway, "storm.yaml")
 	text, err := os.ReadFile(path)
 	s.Daemon(gustcluster.Gateway).Stop()
-	must(t, err, os.WriteFile(path, []byte(strings.NewReplacer(pairs...).Replace(string(text))), 0o600), s.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, err, os.WriteFile(path, []byte(strings.NewReplacer(pairs...).Replace(string(text))), 0o600), s.StartDaemon(t.Context(), gustcluster.Gateway))
 }
 
 // callAsMars shakes hands with a site's gateway, and offers all versions of the protocol up to one.
@@ -42,7 +42,7 @@ func callAsMars(t *testing.T, s *gustcluster.Site, newest int) (net.Conn, error)
 		protocols = append(protocols, fmt.Sprint("gust-sites/", version))
 	}
 	pair, err := tls.LoadX509KeyPair(sites.Files(filepath.Dir(s.Dir), "mars"))
-	must(t, err)
+	testbed.Must(t, err)
 	dialer := tls.Dialer{Config: &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: protocols, InsecureSkipVerify: true}}
 	conn, err := dialer.DialContext(t.Context(), "tcp", s.Center+":6629")
 	if err == nil {
@@ -68,7 +68,7 @@ func TestWordCountAmongBadPeers(t *testing.T) {
 	}
 	garbling, err := callAsMars(t, asia, 99)
 	deaf, err2 := callAsMars(t, eu, 99)
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	_, _ = garbling.Write(bytes.Repeat([]byte{0xff}, 1<<16)) // it may be dropped before the end
 	goesOn()
 	for _, conn := range []net.Conn{garbling, deaf} {
@@ -79,7 +79,7 @@ func TestWordCountAmongBadPeers(t *testing.T) {
 
 	t.Log("asia shows a wrong certificate")
 	forged := t.TempDir()
-	must(t, sites.NewIdentity(forged, "asia"))
+	testbed.Must(t, sites.NewIdentity(forged, "asia"))
 	certificate, key := sites.Files(filepath.Dir(asia.Dir), "asia")
 	wrong, wrongKey := sites.Files(forged, "asia")
 	reconfigure(t, asia, certificate, wrong, key, wrongKey)
@@ -100,10 +100,10 @@ func TestWordCountAmongBadPeers(t *testing.T) {
 	goesOn()
 
 	t.Log("asia comes back with a topology that has been submitted anew meanwhile")
-	must(t, asia.Crash(), eu.KillTopology(ctx, "words"))
+	testbed.Must(t, asia.Crash(), eu.KillTopology(ctx, "words"))
 	awaitWorkers(t, eu, 0)
 	awaitWorkers(t, us, 0)
 	out = submitWords(t, eu)
-	must(t, asia.Start(ctx), asia.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, asia.Start(ctx), asia.StartDaemon(ctx, gustcluster.Gateway))
 	goesOn()
 }

@@ -27,12 +27,12 @@ func hostOf(i int) string { return []string{"127.0.0.1", "127.0.0.2"}[i] }
 func editConf(t *testing.T, from, to string, lines ...string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(from, "storm.yaml"))
-	must(t, err, os.MkdirAll(to, 0o755))
+	testbed.Must(t, err, os.MkdirAll(to, 0o755))
 	kept := slices.DeleteFunc(strings.Split(string(text), "\n"), func(old string) bool {
 		key, _, _ := strings.Cut(old, ":")
 		return slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, key+":") })
 	})
-	must(t, os.WriteFile(filepath.Join(to, "storm.yaml"), []byte(strings.Join(append(kept, lines...), "\n")+"\n"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(to, "storm.yaml"), []byte(strings.Join(append(kept, lines...), "\n")+"\n"), 0o600))
 }
 
 func confOf(s *gustcluster.Site, daemon string) string { return filepath.Join(s.Dir, "confs", daemon) }
@@ -76,7 +76,7 @@ func (p *pair) start(t *testing.T, i int) {
 		Name: p.daemon, Log: filepath.Join(p.dir(i), "out"), Env: []string{"STORM_HOME=" + home, "STORM_CONF_DIR=" + p.dir(i)},
 		Argv: []string{p.site.Binary, p.daemon, "--bind", hostOf(i)},
 	})
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 // buildCounting builds the Go program with a spout and the stateful bolt "linked".

@@ -31,9 +31,9 @@ import (
 func startRegionalKafka(t *testing.T, host string) *kafkatest.Broker {
 	t.Helper()
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir(), Host: host})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
-	must(t, broker.CreateTopic(t.Context(), "clicks", 4), broker.CreateTopic(t.Context(), "orders", 1))
+	testbed.Must(t, broker.CreateTopic(t.Context(), "clicks", 4), broker.CreateTopic(t.Context(), "orders", 1))
 	return broker
 }
 
@@ -44,7 +44,7 @@ func buildShop(t *testing.T, kafka *kafkatest.Broker, results string) string {
 	testbed.Input(source)
 	home, err := testbed.Home()
 	libs, err2 := filepath.Glob(filepath.Join(kafka.Jars, "spout", "*.jar"))
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	t.Setenv("STORM_HOME", home)
 	classes := t.TempDir()
 	jar := filepath.Join(t.TempDir(), "shop.jar")
@@ -81,7 +81,7 @@ func TestEachRegionReadsItsOwnKafka(t *testing.T) {
 		for site, broker := range brokers {
 			for partition := range int32(4) {
 				record := fmt.Sprintf("%s%d,%d", site, partition, at)
-				must(t, broker.Produce(t.Context(), "clicks", partition, record), broker.Produce(t.Context(), "orders", 0, record))
+				testbed.Must(t, broker.Produce(t.Context(), "clicks", partition, record), broker.Produce(t.Context(), "orders", 0, record))
 			}
 		}
 	}
@@ -203,7 +203,7 @@ func (s *shopRecords) awaitJoins(t *testing.T, hq *gustcluster.Site) {
 func workerLogsOf(t *testing.T, s *gustcluster.Site) string {
 	t.Helper()
 	var all strings.Builder
-	must(t, filepath.WalkDir(s.Dir, func(path string, entry fs.DirEntry, err error) error {
+	testbed.Must(t, filepath.WalkDir(s.Dir, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Name() == "worker.log" {
 			text, _ := os.ReadFile(path) // The caller notices a log that is missing.
 			all.Write(text)
@@ -217,7 +217,7 @@ func workerLogsOf(t *testing.T, s *gustcluster.Site) string {
 func receivedIn(t *testing.T, s *gustcluster.Site) (tuples int64) {
 	t.Helper()
 	var report sitestore.Report
-	must(t, json.Unmarshal([]byte(command(t, s, "site ls --json")), &report))
+	testbed.Must(t, json.Unmarshal([]byte(command(t, s, "site ls --json")), &report))
 	for _, f := range report.Flows {
 		tuples += f.Received
 	}

@@ -47,25 +47,25 @@ func newZones(t *testing.T) zones {
 	z := zones{t, t.TempDir()}
 	resources := filepath.Join(z.dir, "resources")
 	library, err := os.ReadFile("../../../build/multilang/storm.py")
-	must(t, err, os.CopyFS(resources, os.DirFS("testdata/regions")))
-	must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../../stateapi/python/gust_state")))
-	must(t, os.WriteFile(filepath.Join(resources, "storm.py"), library, 0o600))
+	testbed.Must(t, err, os.CopyFS(resources, os.DirFS("testdata/regions")))
+	testbed.Must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../../stateapi/python/gust_state")))
+	testbed.Must(t, os.WriteFile(filepath.Join(resources, "storm.py"), library, 0o600))
 	return z
 }
 
 // submit returns the command that submits a version, or updates to it. The lists are separated by commas.
 func (z zones) submit(sites, regional string, spouts, keepers int) string {
 	path := filepath.Join(z.dir, "zoned.yaml")
-	must(z.T, os.WriteFile(path, fmt.Appendf(nil, zoned, z.dir, sites, regional, spouts, keepers), 0o600))
+	testbed.Must(z.T, os.WriteFile(path, fmt.Appendf(nil, zoned, z.dir, sites, regional, spouts, keepers), 0o600))
 	return "submit " + path + " --update"
 }
 
 // feed adds a line to the source of a spout in a site.
 func (z zones) feed(source, line string) {
 	file, err := os.OpenFile(filepath.Join(z.dir, source), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	must(z.T, err)
+	testbed.Must(z.T, err)
 	_, err = fmt.Fprintln(file, line)
-	must(z.T, err, file.Close())
+	testbed.Must(z.T, err, file.Close())
 }
 
 // await waits until a file has all the given lines.
@@ -145,12 +145,12 @@ func TestRegionsAreAddedRescaledAndRemoved(t *testing.T) {
 	z.feed("events.asia", "a2")
 	z.await("events.asia.acked", "a2")
 	asia.Daemon(gustcluster.Gateway).Kill()
-	must(t, eu.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, eu.StartDaemon(t.Context(), gustcluster.Gateway))
 	succeeds(t, eu, z.submit("us", regional, 1, 3))
 	z.feed("events.us", "u2")
 	z.feed("rules.eu", "r3")
 	z.await("seen", "u2 in us", "r3 at us/1")
-	must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
 	z.await("seen", "a2 in asia")
 	awaitWorkers(t, asia, 0)
 }
@@ -163,7 +163,7 @@ func TestTasksThatHaveFailedOverReturnAsAdvised(t *testing.T) {
 	z := newZones(t)
 	text := strings.Replace(fmt.Sprintf(zoned, z.dir, "asia, us", "", 2, 2), "sink: eu}", "sink: eu, keep: eu}", 1)
 	text = strings.Replace(text, "{from: events, fields: [line]}", "{from: events}", 1)
-	must(t, os.WriteFile(filepath.Join(z.dir, "zoned.yaml"), []byte(text), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(z.dir, "zoned.yaml"), []byte(text), 0o600))
 	command(t, eu, "submit "+filepath.Join(z.dir, "zoned.yaml"))
 	z.feed("events.asia", "a1")
 	z.await("seen", "a1 in eu")
@@ -172,7 +172,7 @@ func TestTasksThatHaveFailedOverReturnAsAdvised(t *testing.T) {
 
 	asia.Daemon(gustcluster.Gateway).Kill()
 	slide := advised(t, eu, "topology zoned", `a failover has left 1 task of "events" away from site asia`, "slide")
-	must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
 	awaitWorkers(t, asia, 0)
 	succeeds(t, eu, slide)
 	z.feed("events.asia", "a2")

@@ -24,12 +24,12 @@ func TestRegionalSpoutsContinueAfterAnUpdate(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	jar, err := kafkawords.BuildJar(ctx, t.TempDir())
-	must(t, err)
+	testbed.Must(t, err)
 	out := t.TempDir()
 	jobs := map[string]*kafkawords.Job{}
 	for site, host := range map[string]string{"eu": "127.0.0.2", "us": "127.0.0.3"} {
 		jobs[site] = &kafkawords.Job{Name: "words", Jar: jar, Out: out, Broker: startRegionalKafka(t, host)}
-		must(t, jobs[site].Create(ctx))
+		testbed.Must(t, jobs[site].Create(ctx))
 		jobs[site].Begin(site)
 	}
 	jobs["eu"].Gust = func(_ context.Context, args ...string) (string, error) {
@@ -37,9 +37,9 @@ func TestRegionalSpoutsContinueAfterAnUpdate(t *testing.T) {
 			` -c gust.topology.site.conf={"us":{"gust.kafka.spouts":{"*":{"bootstrap.servers":"`+jobs["us"].Broker.Plain+`"}}}}`), nil
 	}
 	for version := range 2 {
-		must(t, jobs["eu"].Fill(ctx, 100), jobs["us"].Fill(ctx, 100))
+		testbed.Must(t, jobs["eu"].Fill(ctx, 100), jobs["us"].Fill(ctx, 100))
 		_, err := jobs["eu"].Submit(ctx, "words.strategy=EARLIEST")
-		must(t, err, jobs["eu"].AwaitCommitted(ctx), jobs["us"].AwaitCommitted(ctx))
+		testbed.Must(t, err, jobs["eu"].AwaitCommitted(ctx), jobs["us"].AwaitCommitted(ctx))
 		// A gateway acks a tuple before the other site has counted it. Each site's words are unknown to the other job.
 		for site, job := range jobs {
 			var found kafkawords.Errors

@@ -31,14 +31,14 @@ func TestWordCountThroughProtectedGateways(t *testing.T) {
 	gustcluster.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	all := start(t, protected(t)+"\n"+`gust.topology.sites: {"*": [eu, us], count: us}`, "eu", "us")
 	ctx, out := t.Context(), books(t.TempDir())
-	must(t, all[0].JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=2",
+	testbed.Must(t, all[0].JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=2",
 		"topology.message.timeout.secs=15"))
 	out.acked(t)
 	out.counted(t)
 
 	t.Log("a restarted gateway gets the secret again")
 	all[1].Daemon(gustcluster.Gateway).Kill()
-	must(t, all[1].StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, all[1].StartDaemon(ctx, gustcluster.Gateway))
 	out.acked(t)
 	out.counted(t)
 }

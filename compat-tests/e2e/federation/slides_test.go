@@ -23,7 +23,7 @@ import (
 func submitWords(t *testing.T, s *gustcluster.Site) books {
 	t.Helper()
 	out := books(t.TempDir())
-	must(t, s.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(out), "compat.rows=200000", "compat.pause.ms=5",
+	testbed.Must(t, s.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(out), "compat.rows=200000", "compat.pause.ms=5",
 		"topology.message.timeout.secs=10", "executor.metrics.frequency.secs=2", "compat.fresh=1"))
 	out.acked(t)
 	return out
@@ -43,20 +43,20 @@ func TestSlidesAndFailOvers(t *testing.T) {
 
 	t.Log("the site that counts is lost, and comes back with an old placement")
 	lost := time.Now()
-	must(t, asia.Crash())
+	testbed.Must(t, asia.Crash())
 	poll().Check(t, "the fail-over", func() (bool, error) { return strings.Contains(command(t, us, "events"), "both miss site asia"), nil })
 	t.Logf("its standby follows after %v", time.Since(lost))
 	out.acked(t)
 	out.counted(t)
-	must(t, asia.Start(ctx))
-	must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, asia.Start(ctx))
+	testbed.Must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
 	poll().Check(t, "asia to hear of it", func() (bool, error) { return strings.Contains(command(t, asia, "events"), "both miss site asia"), nil })
 	awaitWorkers(t, asia, 0)
 
 	t.Log("the home is lost; what it had acked and not sent comes with its return")
-	must(t, eu.Crash())
+	testbed.Must(t, eu.Crash())
 	out.acked(t)
-	must(t, eu.Start(ctx), eu.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, eu.Start(ctx), eu.StartDaemon(ctx, gustcluster.Gateway))
 	poll().Check(t, "eu to hear of it", func() (bool, error) { return strings.Contains(command(t, eu, "events"), "both miss site eu"), nil })
 	awaitWorkers(t, eu, 0)
 	out.counted(t)
@@ -91,20 +91,20 @@ func TestEachSiteMakesItsOwnCheckpoints(t *testing.T) {
 	}
 	us.Daemon(gustcluster.Gateway).Kill()
 	eu.Daemon(gustcluster.Gateway).Kill()
-	must(t, eu.JavaSubmit(ctx, "org.gust.compat.Stateful", "sums", out, "compat.rows=3000", "topology.message.timeout.secs=10"))
+	testbed.Must(t, eu.JavaSubmit(ctx, "org.gust.compat.Stateful", "sums", out, "compat.rows=3000", "topology.message.timeout.secs=10"))
 	await("the supervisor to miss its gateway", func() bool {
 		return strings.Contains(testbed.Tail(filepath.Join(eu.Dir, "one.out")), "gust gateway does not answer")
 	})
 	awaitWorkers(t, eu, 0)
-	must(t, eu.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, eu.StartDaemon(ctx, gustcluster.Gateway))
 	await("eu to commit alone", func() bool { return ledger.Distinct(book.Verb("words", "acked"), 0) == rows })
 	alone := len(book["seen"])
-	must(t, us.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, us.StartDaemon(ctx, gustcluster.Gateway))
 	await("us to commit some", func() bool { return len(book["seen"]) > alone+300 })
 	workers, err := us.Workers()
-	must(t, err, workers[0].Kill())
+	testbed.Must(t, err, workers[0].Kill())
 	state, err := eu.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	await("all to be committed and seen", func() bool {
 		r, err := sitestore.New(state).Report(ctx)
@@ -132,7 +132,7 @@ func TestEachSiteMakesItsOwnCheckpoints(t *testing.T) {
 func TestASpoutGoesOnWhileItsBoltSlides(t *testing.T) {
 	all := start(t, "gust.topology.sites: {count: asia}", "eu", "us", "asia")
 	eu, out := all[0], books(t.TempDir())
-	must(t, eu.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(out), "compat.rows=2000000", "topology.message.timeout.secs=3600",
+	testbed.Must(t, eu.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(out), "compat.rows=2000000", "topology.message.timeout.secs=3600",
 		"topology.max.spout.pending=20"))
 	goesOn := func() {
 		first := -1

@@ -43,13 +43,13 @@ func submitKeeper(t *testing.T, eu *gustcluster.Site, script string) *rows {
 	testbed.NeedPart(t, "build/multilang", "make multilang-children")
 	r := &rows{T: t, dir: t.TempDir()}
 	resources := filepath.Join(r.dir, "resources")
-	must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../../stateapi/python/gust_state")))
+	testbed.Must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../../stateapi/python/gust_state")))
 	for name, path := range map[string]string{"storm.py": "../../../build/multilang/storm.py", "keep.py": script, "rows.py": "testdata/copies/rows.py"} {
 		text, err := os.ReadFile(path)
-		must(t, err, os.WriteFile(filepath.Join(resources, name), text, 0o600))
+		testbed.Must(t, err, os.WriteFile(filepath.Join(resources, name), text, 0o600))
 	}
 	for name, content := range map[string]string{"rows.yaml": fmt.Sprintf(keptInPython, r.dir), "limit": "", "acked": ""} {
-		must(t, os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
 	}
 	command(t, eu, "submit "+filepath.Join(r.dir, "rows.yaml"))
 	return r
@@ -59,7 +59,7 @@ func submitKeeper(t *testing.T, eu *gustcluster.Site, script string) *rows {
 func (r *rows) allow(more int64) int {
 	acked := r.acked()
 	r.limit = max(r.limit, acked+more)
-	must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), r.limit))
+	testbed.Must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), r.limit))
 	return int(acked)
 }
 
@@ -77,7 +77,7 @@ func TestStateOfAPythonBoltSlidesAndFailsOver(t *testing.T) {
 
 	awaitText(t, eu, "site ls", "complete replicas of the states of 1 of 1 tasks")
 	r.allow(2000)
-	must(t, asia.Crash())
+	testbed.Must(t, asia.Crash())
 	counts()
 }
 
@@ -102,7 +102,7 @@ func TestEachHomeFindsItsOwnStates(t *testing.T) {
 		}
 		r.allow(c.rows)
 		noted(fmt.Sprint(c.rows, " "))
-		must(t, c.home.KillTopology(t.Context(), "rows"))
+		testbed.Must(t, c.home.KillTopology(t.Context(), "rows"))
 		awaitWorkers(t, us, 0)
 	}
 }
@@ -123,13 +123,13 @@ func TestASinkThatStoresIdsCountsExactlyOnce(t *testing.T) {
 	}
 	killGateway := func(s *gustcluster.Site) {
 		s.Daemon(gustcluster.Gateway).Kill()
-		must(t, s.StartDaemon(ctx, gustcluster.Gateway))
+		testbed.Must(t, s.StartDaemon(ctx, gustcluster.Gateway))
 	}
 	for _, fault := range []func(){
 		func() { killGateway(us) },
 		func() { killGateway(eu) },
-		func() { must(t, another(t, us, gustcluster.Worker{}).Kill()) },
-		func() { must(t, us.Crash(), us.Start(ctx), us.StartDaemon(ctx, gustcluster.Gateway)) },
+		func() { testbed.Must(t, another(t, us, gustcluster.Worker{}).Kill()) },
+		func() { testbed.Must(t, us.Crash(), us.Start(ctx), us.StartDaemon(ctx, gustcluster.Gateway)) },
 		func() { command(t, eu, "slide rows keep --to eu") },
 	} {
 		r.allow(1500) // the bolt takes 256 for each commit
@@ -149,9 +149,9 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 	all := start(t, gustProvider+"gust.topology.sites: {recent: us}\ngust.state.standby: wait", "eu", "us", "asia")
 	eu, asia, ctx, out := all[0], all[2], t.Context(), t.TempDir()
 	configure(t, asia, "gust.site.standby: us")
-	must(t, eu.JavaSubmit(ctx, "org.gust.compat.KeyedState", "numbers", out, "compat.numbers=105"))
+	testbed.Must(t, eu.JavaSubmit(ctx, "org.gust.compat.KeyedState", "numbers", out, "compat.numbers=105"))
 	state, err := eu.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	// settled waits for so many windows, and until all that the spout has emitted is committed.
 	settled := func(windows int) (book ledger.Book) {
@@ -170,7 +170,7 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 	// goesOn has the spout emit its last ten again. The next task must know of all earlier windows, and put the five that waited before them.
 	goesOn := func(windows int) {
 		t.Helper()
-		must(t, os.WriteFile(filepath.Join(out, "offsets", "numbers"), binary.BigEndian.AppendUint64(nil, 95), 0o600), another(t, eu, gustcluster.Worker{}).Kill())
+		testbed.Must(t, os.WriteFile(filepath.Join(out, "offsets", "numbers"), binary.BigEndian.AppendUint64(nil, 95), 0o600), another(t, eu, gustcluster.Worker{}).Kill())
 		book, got := settled(windows+1), map[string]string{}
 		for _, line := range slices.Concat(book.Verb("recent", "has"), book.Verb("recent", "window")) {
 			got[line.Incarnation] += line.Cells[0] + " "
@@ -185,7 +185,7 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 	goesOn(10)
 
 	awaitText(t, eu, "site ls", "complete replicas of the states of 1 of 1 tasks")
-	must(t, asia.Crash())
+	testbed.Must(t, asia.Crash())
 	awaitText(t, all[1], "events", "both miss site asia")
 	goesOn(11)
 }

@@ -22,16 +22,17 @@ import (
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestStateIsSplitAndStaysWhereItCannotGo(t *testing.T) {
 	all := start(t, gustProvider+"gust.topology.sites: {sum: us}", "eu", "us", "asia")
 	eu, us, asia := all[0], all[1], all[2]
 	obstacle := filepath.Join(asia.LocalDir(gustcluster.Gateway), "gateway-states")
-	must(t, os.WriteFile(obstacle, nil, 0o600))
+	testbed.Must(t, os.WriteFile(obstacle, nil, 0o600))
 	out := submitSums(t, eu)
 	workers, err := us.Workers()
-	must(t, err)
+	testbed.Must(t, err)
 
 	text, err := try(t, eu, "slide sums sum --to asia")
 	if err == nil || !strings.Contains(text, "all stays where it is, since site asia cannot transfer keyed state") {
@@ -47,7 +48,7 @@ func TestStateIsSplitAndStaysWhereItCannotGo(t *testing.T) {
 		out.whole(t)
 	}
 
-	must(t, us.Crash())
+	testbed.Must(t, us.Crash())
 	awaitText(t, eu, "site ls", "(stale)")
 	if text, err := try(t, eu, "slide sums --from us --to eu"); err == nil || !strings.Contains(text, "no complete replica") {
 		t.Errorf("a takeover without copies: %v: %s", err, text)
@@ -65,16 +66,16 @@ func TestStateOutlivesItsHome(t *testing.T) {
 	us.Daemon(gustcluster.Gateway).Kill()
 	out.whole(t)
 	out.whole(t) // more than may be unacked at a bolt
-	must(t, us.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, us.StartDaemon(ctx, gustcluster.Gateway))
 	out.whole(t)
 	awaitText(t, us, "site ls", "2 of 2 tasks, in sync 0s ago")
 
-	must(t, eu.Crash())
+	testbed.Must(t, eu.Crash())
 	awaitText(t, us, "events", "both miss site eu")
 	out.whole(t)
 
 	t.Log("the home returns with an old state, and gets the new one")
-	must(t, eu.Start(ctx), eu.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, eu.Start(ctx), eu.StartDaemon(ctx, gustcluster.Gateway))
 	awaitText(t, eu, "events", "both miss site eu")
 	awaitWorkers(t, eu, 0)
 	t.Log(command(t, eu, "slide sums sum --to eu"))
@@ -92,7 +93,7 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 
 	mars.Daemon(gustcluster.Nimbus).Signal(syscall.SIGSTOP) // the home gives a member that is late some seconds to hear of a decision
 	state, err := us.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -101,13 +102,13 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 		records, err := sitestore.New(state).Topologies(ctx)
 		return len(records) == 1 && records[0].Plan.Placement.Decided(), err
 	})
-	must(t, eu.Crash())
+	testbed.Must(t, eu.Crash())
 	mars.Daemon(gustcluster.Nimbus).Signal(syscall.SIGCONT)
 	awaitText(t, us, "events", "site us finishes a slide of site eu")
 	out.whole(t)
 
 	t.Log("the home returns, and leaves the state where it is")
-	must(t, eu.Start(ctx), eu.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, eu.Start(ctx), eu.StartDaemon(ctx, gustcluster.Gateway))
 	awaitText(t, eu, "events", "site us finishes a slide of site eu")
 	awaitWorkers(t, eu, 0)
 	out.whole(t)
@@ -177,19 +178,19 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 
 	t.Log("a state that has arrived outlives its machine, and its next owner keeps the standby's copy up")
 	state, err := us.State(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	poll().Check(t, "a copy inside the site", func() (bool, error) {
 		records, _, err := statestore.New(state).Records(t.Context())
 		return len(records) == 1 && len(slices.Concat(records[0].Config.Copies...)) == int(records[0].Def.Shards), err
 	})
 	workers, err := us.Workers()
-	must(t, err)
+	testbed.Must(t, err)
 	us.Daemon(workers[0].Supervisor).Kill()
-	must(t, workers[0].Kill())
+	testbed.Must(t, workers[0].Kill())
 	counts()
 	awaitText(t, asia, "site ls", "complete replicas of the states of 1 of 1 tasks")
-	must(t, us.Crash())
+	testbed.Must(t, us.Crash())
 	counts()
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const gustProvider = "topology.state.provider: io.github.guststream.state.KeyValueStateProvider\n"
@@ -32,7 +33,7 @@ func submitSumsOf(t *testing.T, s *gustcluster.Site, class string, more ...strin
 	t.Helper()
 	out := sums(t.TempDir())
 	args := []string{"sums", string(out), "compat.rows=200000", "compat.pause.ms=5", "topology.message.timeout.secs=10", "compat.fresh=1"}
-	must(t, s.JavaSubmit(t.Context(), "org.gust.compat."+class, append(args, more...)...))
+	testbed.Must(t, s.JavaSubmit(t.Context(), "org.gust.compat."+class, append(args, more...)...))
 	out.whole(t)
 	return out
 }
@@ -42,12 +43,12 @@ func submitSumsOf(t *testing.T, s *gustcluster.Site, class string, more ...strin
 func (s sums) rows(t *testing.T) map[string]bool {
 	t.Helper()
 	book, err := ledger.Read(string(s))
-	must(t, err)
+	testbed.Must(t, err)
 	lines, written := book.Verb("sum", "sum"), map[string]time.Time{}
 	for _, l := range lines {
 		if written[l.Incarnation].IsZero() {
 			info, err := os.Stat(filepath.Join(string(s), "sum", fmt.Sprintf("%d.%s.tsv", l.Task, l.Incarnation)))
-			must(t, err)
+			testbed.Must(t, err)
 			written[l.Incarnation] = info.ModTime()
 		}
 	}
@@ -102,7 +103,7 @@ func slideAndFailOver(t *testing.T, class string) {
 
 	t.Log("the site is lost; its standby has an older state of its own")
 	awaitText(t, eu, "site ls", "complete replicas of the states of 2 of 2 tasks")
-	must(t, asia.Crash())
+	testbed.Must(t, asia.Crash())
 	awaitText(t, us, "events", "both miss site asia")
 	out.whole(t)
 	t.Log(command(t, eu, "events"))

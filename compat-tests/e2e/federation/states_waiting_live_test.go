@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
@@ -26,7 +27,7 @@ func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
 	r.countsTo(30)
 	awaitText(t, asia, "events", "site us stores replicas of the keyed states of site asia")
 	r.countsTo(40)
-	must(t, us.Crash())
+	testbed.Must(t, us.Crash())
 
 	var said string
 	poll().Check(t, "asia to take the tasks", func() (bool, error) {
@@ -46,6 +47,6 @@ func TestASlideFailsWhileCommitsWaitForALostSite(t *testing.T) {
 	conf := confOf(asia, gustcluster.Gateway)
 	editConf(t, conf, conf, `gust.site.standby: ""`)
 	asia.Daemon(gustcluster.Gateway).Stop()
-	must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, asia.StartDaemon(t.Context(), gustcluster.Gateway))
 	poll().Check(t, "the rows to be acked", func() (bool, error) { return r.acked() > int64(acked)+10, nil })
 }

@@ -15,16 +15,17 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // comeBackEmpty crashes a site, and starts it again with the disks of the named daemons wiped.
 func comeBackEmpty(t *testing.T, s *gustcluster.Site, daemons ...string) {
 	t.Helper()
-	must(t, s.Crash())
+	testbed.Must(t, s.Crash())
 	for _, daemon := range daemons {
-		must(t, os.RemoveAll(s.LocalDir(daemon)))
+		testbed.Must(t, os.RemoveAll(s.LocalDir(daemon)))
 	}
-	must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
 	poll().Check(t, "the gateway's first report", func() (bool, error) {
 		_, err := try(t, s, "site ls")
 		return err == nil, nil
@@ -46,7 +47,7 @@ func (r *rows) notes() string {
 func (r *rows) countsTo(total int64) {
 	r.Helper()
 	r.limit = total
-	must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), total))
+	testbed.Must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), total))
 	poll().Check(r.T, fmt.Sprint("a count of ", total), func() (bool, error) {
 		return strings.Contains(r.notes(), fmt.Sprintf("\n%d ", total)), nil
 	})
@@ -102,11 +103,11 @@ func TestASubmitAwayFromItsStateIsRefused(t *testing.T) {
 	r := submitKeeper(t, eu, "testdata/once.py")
 	r.countsTo(20)
 	awaitText(t, eu, "site ls --json", `"component": "keep"`)
-	must(t, eu.KillTopology(t.Context(), "rows"), us.Crash())
+	testbed.Must(t, eu.KillTopology(t.Context(), "rows"), us.Crash())
 	configure(t, eu, "") // what is known of a site that is away outlasts a restart
 	file := filepath.Join(r.dir, "rows.yaml")
 	text, err := os.ReadFile(file)
-	must(t, err, os.WriteFile(file, []byte(strings.Replace(string(text), "{keep: us}", "{keep: eu}", 1)), 0o600))
+	testbed.Must(t, err, os.WriteFile(file, []byte(strings.Replace(string(text), "{keep: us}", "{keep: eu}", 1)), 0o600))
 	if said, err := try(t, eu, "submit "+file); err == nil || !strings.Contains(said, "task 0, lies in site us") {
 		t.Fatalf("%v: %s", err, said)
 	}
@@ -122,11 +123,11 @@ func TestAConflictWithTheStandbyIsResolved(t *testing.T) {
 	r.countsTo(20)
 	awaitText(t, us, "site ls", replicatedOnce)
 	r.countsTo(40)
-	must(t, asia.Crash())
+	testbed.Must(t, asia.Crash())
 	comeBackEmpty(t, us, everything...)
 	r = submitKeeper(t, us, "testdata/once.py")
 	r.beginsWith("0")
-	must(t, asia.Start(t.Context()), asia.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, asia.Start(t.Context()), asia.StartDaemon(t.Context(), gustcluster.Gateway))
 	awaitText(t, us, "state conflicts", "site:asia")
 	awaitText(t, us, "site ls", "keyed state conflicts with its replica there")
 	awaitText(t, us, "topology rows", "gust state resolve rows")
@@ -170,9 +171,9 @@ func TestAnOutdatedMirrorIsUsedOnlyOnRequest(t *testing.T) {
 
 	t.Log("asia loses its active gateway and its cluster state, and us loses everything")
 	gateways.processes[0].Kill()
-	must(t, asia.Crash(), os.RemoveAll(asia.LocalDir(gustcluster.ZooKeeper)), os.RemoveAll(asia.LocalDir(gustcluster.Nimbus)))
+	testbed.Must(t, asia.Crash(), os.RemoveAll(asia.LocalDir(gustcluster.ZooKeeper)), os.RemoveAll(asia.LocalDir(gustcluster.Nimbus)))
 	comeBackEmpty(t, us, everything...)
-	must(t, asia.Start(t.Context()))
+	testbed.Must(t, asia.Start(t.Context()))
 	editConf(t, gateways.dir(1), gateways.dir(1), "gust.gateway.hosts: ["+hostOf(1)+"]")
 	gateways.start(t, 1)
 	awaitText(t, us, "site ls --json", `"for": "us"`)
@@ -196,9 +197,9 @@ func TestASiteFromABackupDoesNotReplaceItsNewerReplica(t *testing.T) {
 	r.countsTo(20)
 	awaitText(t, us, "site ls", replicatedOnce)
 	backup := t.TempDir()
-	must(t, us.Crash())
+	testbed.Must(t, us.Crash())
 	for _, daemon := range everything {
-		must(t, exec.CommandContext(t.Context(), "cp", "-a", us.LocalDir(daemon), filepath.Join(backup, daemon)).Run())
+		testbed.Must(t, exec.CommandContext(t.Context(), "cp", "-a", us.LocalDir(daemon), filepath.Join(backup, daemon)).Run())
 	}
 	comeBackEmpty(t, us)
 	awaitText(t, us, "site ls", replicatedOnce)
@@ -207,12 +208,12 @@ func TestASiteFromABackupDoesNotReplaceItsNewerReplica(t *testing.T) {
 		t.Fatal("after a mere restart:", said)
 	}
 
-	must(t, us.Crash())
+	testbed.Must(t, us.Crash())
 	for _, daemon := range everything {
-		must(t, os.RemoveAll(us.LocalDir(daemon)))
-		must(t, os.Rename(filepath.Join(backup, daemon), us.LocalDir(daemon)))
+		testbed.Must(t, os.RemoveAll(us.LocalDir(daemon)))
+		testbed.Must(t, os.Rename(filepath.Join(backup, daemon), us.LocalDir(daemon)))
 	}
-	must(t, os.Truncate(filepath.Join(r.dir, "limit"), 0), os.Remove(filepath.Join(r.dir, "once")))
+	testbed.Must(t, os.Truncate(filepath.Join(r.dir, "limit"), 0), os.Remove(filepath.Join(r.dir, "once")))
 	comeBackEmpty(t, us)
 	awaitText(t, us, "state conflicts", "site:asia")
 	command(t, us, "state resolve rows --keep other")

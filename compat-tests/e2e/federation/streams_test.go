@@ -22,7 +22,7 @@ import (
 func streamsOf(t *testing.T, s *gustcluster.Site) *stream.Client {
 	t.Helper()
 	conf, _, err := config.Load(config.Options{ConfFile: filepath.Join(s.Dir, "confs", gustcluster.Gateway, "storm.yaml")})
-	must(t, err)
+	testbed.Must(t, err)
 	c := stream.NewClient(conf)
 	poll().Check(t, "named streams", func() (bool, error) {
 		_, err := c.List(t.Context(), "")
@@ -35,7 +35,7 @@ func submitDoubler(t *testing.T, s *gustcluster.Site) {
 	t.Helper()
 	home, err := testbed.Home()
 	gust, err2 := testbed.Binary()
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	const sources = "../../../federation/stream/java/src/main/java"
 	testbed.Input(sources)
 	classes, jar := t.TempDir(), filepath.Join(t.TempDir(), "doubler.jar")
@@ -57,16 +57,17 @@ func TestNamedStreamsUnderAJavaWorker(t *testing.T) {
 	all := start(t, "gust.topology.worker.engine: java", "eu", "us")
 	eu, us, ctx := streamsOf(t, all[0]), streamsOf(t, all[1]), t.Context()
 	schema := query.Schema{{Name: "n", Type: query.Int}, {Name: "price", Type: query.Float}, {Name: "buyer", Type: query.String}}
-	must(t, eu.Create(ctx, "trades", query.Definition{Schema: schema, RetainMB: 8}),
+	testbed.Must(t, eu.Create(ctx, "trades", query.Definition{Schema: schema, RetainMB: 8}),
 		us.Create(ctx, "doubled", query.Definition{Schema: schema[:2], RetainMB: 8}),
 		eu.Grant(ctx, "trades", query.Grant{Site: "us", Fields: []string{"n", "price"}, Rate: 1000})) // so that faults meet rows under way
 	p, err := eu.Publish(ctx, "trades")
-	must(t, err)
+	testbed.Must(t, err)
 	defer p.Close()
 	for n := -100; n < rows; n++ {
 		full, err := p.Add(n, float64(n)/2, "somebody")
-		if must(t, err); full || n == rows-1 {
-			must(t, p.Flush(ctx))
+		testbed.Must(t, err)
+		if full || n == rows-1 {
+			testbed.Must(t, p.Flush(ctx))
 		}
 	}
 	submitDoubler(t, all[1])
@@ -88,14 +89,15 @@ func TestNamedStreamsUnderAJavaWorker(t *testing.T) {
 	for i, s := range all {
 		reach((i + 1) * rows / 5)
 		s.Daemon(gustcluster.Gateway).Kill()
-		must(t, s.StartDaemon(ctx, gustcluster.Gateway))
+		testbed.Must(t, s.StartDaemon(ctx, gustcluster.Gateway))
 	}
 	reach(3 * rows / 5)
 	workers, err := all[1].Workers()
-	if must(t, err); len(workers) != 1 {
+	testbed.Must(t, err)
+	if len(workers) != 1 {
 		t.Fatalf("workers: %v", workers)
 	}
-	must(t, workers[0].Kill())
+	testbed.Must(t, workers[0].Kill())
 	reach(rows)
 	poll().Check(t, "the owner to know that both tasks are done", func() (bool, error) {
 		s, err := us.List(ctx, "eu")

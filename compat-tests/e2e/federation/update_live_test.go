@@ -14,24 +14,25 @@ import (
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/compat-tests/internal/ledger"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 	all := start(t, `gust.topology.sites: {"*": eu, counts: us}`, "eu", "us")
 	eu, us, out := all[0], all[1], t.TempDir()
 	jar, err := harness.Jar()
-	must(t, err)
+	testbed.Must(t, err)
 	submit := "storm jar -c gust.topology.update=true " + jar + " org.gust.compat.Updated counted " + out +
 		" compat.pause.ms=2 gust.update.healthy.secs=1 topology.state.provider=io.github.guststream.state.KeyValueStateProvider"
 	book := func() ledger.Book {
 		book, err := ledger.Read(out)
-		must(t, err)
+		testbed.Must(t, err)
 		return book
 	}
 	// awaitVersion waits until the bolt of the current version has begun and the spout has more acks. It returns the bolt's states.
 	awaitVersion := func() (counts map[string]string) {
 		id, err := eu.TopologyID(t.Context(), "counted")
-		must(t, err)
+		testbed.Must(t, err)
 		before := len(book().Verb("numbers", "acked"))
 		poll().Check(t, "the tasks of "+id, func() (bool, error) {
 			begun := 0
@@ -71,7 +72,7 @@ func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 	refused(us, "rollback counted --dry-run", "only from its home, eu")
 	us.Daemon(gustcluster.Gateway).Kill()
 	refused(eu, "rollback counted --dry-run", "site us is unreachable")
-	must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
+	testbed.Must(t, us.StartDaemon(t.Context(), gustcluster.Gateway))
 	poll().Check(t, "the member to be back", func() (bool, error) {
 		_, err := try(t, eu, "rollback counted --dry-run")
 		return err == nil, nil
@@ -91,7 +92,7 @@ func TestATopologyOverTwoSitesIsUpdatedFromItsHome(t *testing.T) {
 func TestAVersionThatFailsTheTuplesOfAnotherSiteHasFailed(t *testing.T) {
 	eu := start(t, `gust.topology.sites: {"*": eu, counts: us}`, "eu", "us")[0]
 	jar, err := harness.Jar()
-	must(t, err)
+	testbed.Must(t, err)
 	out := t.TempDir()
 	submit := "storm jar -c gust.topology.update=true " + jar + " org.gust.compat.Updated counted " + out + " compat.pause.ms=2 gust.update.rollback=false"
 	command(t, eu, submit)
@@ -108,6 +109,6 @@ func TestAVersionThatFailsTheTuplesOfAnotherSiteHasFailed(t *testing.T) {
 func previous(t *testing.T, number string) string {
 	t.Helper()
 	n, err := strconv.Atoi(number)
-	must(t, err)
+	testbed.Must(t, err)
 	return strconv.Itoa(n - 1)
 }

@@ -25,13 +25,13 @@ func TestWordCountOverThreeSites(t *testing.T) {
 
 	t.Log("spouts open and trees complete while the far site has never been there")
 	asia.Daemon(gustcluster.Gateway).Kill()
-	must(t, eu.JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=1", "topology.acker.executors=2",
+	testbed.Must(t, eu.JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=1", "topology.acker.executors=2",
 		"topology.message.timeout.secs=15", "gust.worker.java.fast=false"))
 	out.acked(t)
 
 	t.Log("the buffer fills until it holds the spout back")
 	state, err := eu.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	sent, reported := int64(-1), int64(0)
 	poll().Check(t, "two reports of a full buffer with no tuple between them", func() (bool, error) {
@@ -47,27 +47,28 @@ func TestWordCountOverThreeSites(t *testing.T) {
 	t.Log("what waits outlives its gateway, which needs no Nimbus")
 	us.Daemon(gustcluster.Nimbus).Kill()
 	us.Daemon(gustcluster.Gateway).Kill()
-	must(t, us.StartDaemon(ctx, gustcluster.Gateway), asia.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, us.StartDaemon(ctx, gustcluster.Gateway), asia.StartDaemon(ctx, gustcluster.Gateway))
 	out.acked(t)
 	out.counted(t)
-	must(t, us.StartDaemon(ctx, gustcluster.Nimbus))
+	testbed.Must(t, us.StartDaemon(ctx, gustcluster.Nimbus))
 
 	t.Log("the far gateway dies, then the far worker")
 	asia.Daemon(gustcluster.Gateway).Kill()
-	must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
+	testbed.Must(t, asia.StartDaemon(ctx, gustcluster.Gateway))
 	out.counted(t)
 	workers, err := asia.Workers()
-	if must(t, err); len(workers) != 1 {
+	testbed.Must(t, err)
+	if len(workers) != 1 {
 		t.Fatalf("workers of asia: %v", workers)
 	}
-	must(t, workers[0].Kill())
+	testbed.Must(t, workers[0].Kill())
 	out.acked(t)
 	out.counted(t) // not only below: a stock worker that starts into an inactive topology prepares no bolt
-	must(t, eu.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, "eu/words") }))
+	testbed.Must(t, eu.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, "eu/words") }))
 	out.counted(t)
 
 	t.Log("a kill reaches all sites")
-	must(t, eu.KillTopology(ctx, "words"))
+	testbed.Must(t, eu.KillTopology(ctx, "words"))
 	for _, s := range all {
 		poll().Check(t, "no worker and no buffer", func() (bool, error) {
 			workers, err := s.Workers()

@@ -5,7 +5,6 @@
 package federation
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,13 +18,6 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // poll has the settings of this package's waits.
 func poll() testbed.Poll { return testbed.Poll{Limit: 2 * time.Minute, Every: 250 * time.Millisecond} }
@@ -49,14 +41,14 @@ func startSites(t *testing.T, jvms int, supervisors map[string]string, conf stri
 	dir := t.TempDir()
 	ports, err := testbed.Ports(len(names))
 	inner, err2 := testbed.PortRanges(len(names), 10)
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	for _, name := range names {
-		must(t, sites.NewIdentity(dir, name))
+		testbed.Must(t, sites.NewIdentity(dir, name))
 	}
 	var apart *netns.Sites
 	if text := os.Getenv("GUST_TEST_ROUND_TRIP"); text != "" {
 		trip, err := time.ParseDuration(text)
-		must(t, err)
+		testbed.Must(t, err)
 		apart = netns.NewSites(t, trip, names...)
 	}
 	for i, name := range names {
@@ -77,11 +69,12 @@ func startSites(t *testing.T, jvms int, supervisors map[string]string, conf stri
 		}
 		s := gustcluster.Prepare(t, options)
 		t.Cleanup(func() {
-			if must(t, s.Stop()); t.Failed() {
+			testbed.Must(t, s.Stop())
+			if t.Failed() {
 				t.Log(name, testbed.Tail(filepath.Join(s.Dir, gustcluster.Gateway+".out")))
 			}
 		})
-		must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+		testbed.Must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
 		all = append(all, s)
 	}
 	return all
@@ -123,7 +116,7 @@ func (b books) acked(t *testing.T) {
 func (b books) counted(t *testing.T) (twice int) {
 	t.Helper()
 	then, err := ledger.Read(string(b))
-	must(t, err)
+	testbed.Must(t, err)
 	acked := then.Verb("sentences", "acked")
 	poll().Check(t, "all acked words to be counted", func() (bool, error) {
 		book, err := ledger.Read(string(b))
@@ -134,7 +127,7 @@ func (b books) counted(t *testing.T) (twice int) {
 		twice = len(book["count"]) - len(seen)
 		for _, line := range acked {
 			index, err := strconv.ParseUint(line.Cells[0], 10, 64)
-			must(t, err)
+			testbed.Must(t, err)
 			for position := range wordsOf(index) {
 				if !seen[[2]string{line.Cells[0], strconv.Itoa(position)}] {
 					return false, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/netns"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestWorkersFollowASupervisorToAnotherAddress(t *testing.T) {
@@ -58,7 +59,7 @@ func newNamed(t *testing.T) *named {
 	t.Helper()
 	network := netns.New(t, "one", "two")
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	n := &named{network: network, hosts: filepath.Join(t.TempDir(), "hosts")}
 	n.rig = &rig{t: t, dir: dir, out: t.TempDir(), seeds: []string{network.Center}}
 	n.writeHosts()
@@ -72,25 +73,25 @@ func newNamed(t *testing.T) *named {
 	})
 	n.port = n.site.NimbusPort
 	t.Cleanup(func() { n.end(n.site.Stop) })
-	check(t, n.site.Start(t.Context()))
+	testbed.Must(t, n.site.Start(t.Context()))
 	return n
 }
 
 func (n *named) writeHosts() {
 	text := []byte("127.0.0.1 localhost\n")
 	machine, err := os.Hostname()
-	check(n.t, err)
+	testbed.Must(n.t, err)
 	text = fmt.Appendln(text, "127.0.0.1", machine)
 	for _, name := range slices.Sorted(maps.Keys(n.network.Hosts)) {
 		text = fmt.Appendln(text, n.network.Hosts[name], name+".test")
 	}
-	check(n.t, os.WriteFile(n.hosts, text, 0o644))
+	testbed.Must(n.t, os.WriteFile(n.hosts, text, 0o644))
 }
 
 func (n *named) workerOn(supervisor string) gustcluster.Worker {
 	n.t.Helper()
 	workers, err := n.site.Workers()
-	check(n.t, err)
+	testbed.Must(n.t, err)
 	i := slices.IndexFunc(workers, func(w gustcluster.Worker) bool { return w.Supervisor == supervisor })
 	if i < 0 {
 		n.t.Fatalf("%s has no worker\n%s", supervisor, n.logs())
@@ -103,10 +104,10 @@ func (n *named) move(supervisor string, beforeStart func(address string)) {
 	n.t.Helper()
 	worker := n.workerOn(supervisor)
 	address := n.network.Renumber(supervisor)
-	check(n.t, n.site.Kill(supervisor))
-	check(n.t, worker.Kill())
+	testbed.Must(n.t, n.site.Kill(supervisor))
+	testbed.Must(n.t, worker.Kill())
 	n.writeHosts()
 	beforeStart(address)
-	check(n.t, n.site.WriteConfOf(supervisor))
-	check(n.t, n.site.StartDaemon(n.t.Context(), supervisor))
+	testbed.Must(n.t, n.site.WriteConfOf(supervisor))
+	testbed.Must(n.t, n.site.StartDaemon(n.t.Context(), supervisor))
 }

@@ -9,6 +9,8 @@ package goworker
 import (
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // dataflowSubmitter returns the program faultyflow, and a function that returns the arguments which submit it with a fault.
@@ -70,8 +72,8 @@ func TestAStateThatIsTooLargeToConvertIsRescaled(t *testing.T) {
 func TestTheAdviceOfRefusalsAboutDataflowsWorks(t *testing.T) {
 	program := buildProgram(t, "faultyflow")
 	a := newAilingWithoutJava(t)
-	check(t, a.site.AddSupervisor("two", "127.0.0.1"))
-	check(t, a.site.StartDaemon(t.Context(), "two"))
+	testbed.Must(t, a.site.AddSupervisor("two", "127.0.0.1"))
+	testbed.Must(t, a.site.StartDaemon(t.Context(), "two"))
 	submit := append([]string{"submit", program, "--name", name}, asFlags(trialConf("none", ""))...)
 	a.expect(true, "", submit...)
 	a.awaitRepair("CRITICAL")

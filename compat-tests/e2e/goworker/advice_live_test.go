@@ -160,17 +160,17 @@ func TestRepairOfMachines(t *testing.T) {
 
 	a.expect(true, "", append(submit("none"), "--name", "second")...)
 	a.advised("second: no slot for", "add a supervisor")
-	check(t, a.site.AddSupervisor("two", "127.0.0.1"))
-	check(t, a.site.StartDaemon(t.Context(), "two"))
+	testbed.Must(t, a.site.AddSupervisor("two", "127.0.0.1"))
+	testbed.Must(t, a.site.StartDaemon(t.Context(), "two"))
 	a.awaitRepair("no slot for")
 
 	a.await("both workers", func() bool { return len(a.children()) == 4 })
-	check(t, a.site.Kill("two"))
+	testbed.Must(t, a.site.Kill("two"))
 	a.advised("the supervisor on 127.0.0.1 is down", "start the supervisor again")
 	if text, _ := a.gust("doctor", "--daemons", "none"); !strings.Contains(text, "the supervisor on 127.0.0.1 is") { // Other findings set its status.
 		t.Errorf("gust doctor does not list the machine:\n%s", text)
 	}
-	check(t, a.site.StartDaemon(t.Context(), "two"))
+	testbed.Must(t, a.site.StartDaemon(t.Context(), "two"))
 	a.awaitRepair("the supervisor on")
 }
 
@@ -198,11 +198,11 @@ func TestRepairOfBuilds(t *testing.T) {
 
 func TestRepairOfABlob(t *testing.T) {
 	a := newAilingWithoutJava(t)
-	check(t, a.site.PutBlob(t.Context(), "model.tgz", []byte("\x1f\x8b"+strings.Repeat("no archive", 100)), false))
+	testbed.Must(t, a.site.PutBlob(t.Context(), "model.tgz", []byte("\x1f\x8b"+strings.Repeat("no archive", 100)), false))
 	a.expect(true, "", a.pythonSubmitter()("none", `topology.blobstore.map={"model.tgz":{"uncompress":true}}`)...)
 	key := a.advised("cannot start", `(model\.tgz).*\n.*remove the cause`)
 	archive := filepath.Join(t.TempDir(), key)
-	check(t, exec.CommandContext(t.Context(), "tar", "-czf", archive, "testdata/faulty.py").Run())
+	testbed.Must(t, exec.CommandContext(t.Context(), "tar", "-czf", archive, "testdata/faulty.py").Run())
 	a.expect(true, "", "storm", "blobstore", "update", "--file", archive, key)
 	a.awaitRepair("cannot start")
 }
@@ -214,7 +214,7 @@ func TestRepairOfAFullStateDirectory(t *testing.T) {
 	a := newAilingWithoutJava(t, "gust.state.dir: "+memory)
 	a.expect(true, "", "submit", statefulProject(t), "-c", "compat.fault=none", "-c", "topology.max.spout.pending=100")
 	a.advised("there is no room for keyed state", regexp.QuoteMeta(memory)+`.*\n.*make room there`)
-	check(t, os.Remove(filler))
+	testbed.Must(t, os.Remove(filler))
 	a.awaitRepair("there is no room for keyed state")
 }
 
@@ -228,7 +228,7 @@ func TestRepairOfAFullMachineByAMove(t *testing.T) {
 			a.awaitRepair("CRITICAL")
 			filler := testbed.Fill(t, memory)
 			if title == "% used" {
-				check(t, os.Truncate(filler, 220<<20))
+				testbed.Must(t, os.Truncate(filler, 220<<20))
 			}
 			first := a.advised(title, `(gust move words --task \d+)`)
 			a.addRoomySupervisor()
@@ -258,8 +258,8 @@ func worksOnTwoWorkers(f *monitor.Flow) bool { return f.Workers == 2 && complete
 func (a *ailing) addRoomySupervisor() {
 	a.t.Helper()
 	a.site.MoreOf = map[string][]string{"two": {"gust.state.dir: " + a.t.TempDir()}}
-	check(a.t, a.site.AddSupervisor("two", "127.0.0.1"))
-	check(a.t, a.site.StartDaemon(a.t.Context(), "two"))
+	testbed.Must(a.t, a.site.AddSupervisor("two", "127.0.0.1"))
+	testbed.Must(a.t, a.site.StartDaemon(a.t.Context(), "two"))
 }
 
 func TestRepairOfAnOverloadedBolt(t *testing.T) {
@@ -286,7 +286,7 @@ func memoryRequests(mb int) map[string][]string {
 
 func TestRepairOfAFullHeap(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	for kind, requests := range memoryRequests(80) {
 		t.Run(kind, func(t *testing.T) {
 			a := newAiling(t, `worker.childopts: "-Xmx%HEAP-MEM%m -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=artifacts/heapdump"`)
@@ -302,7 +302,7 @@ func TestRepairOfAFullHeap(t *testing.T) {
 
 func TestRepairOfAStateThatCrashesItsBolt(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	a := newAiling(t)
 	submit := func(fault string) []string {
 		return append([]string{"storm", "jar", "-c", `gust.state.fields={"sink":["counts"]}`, jar, "org.gust.compat.Faulty", name, a.out}, trialConf(fault, "")...)
@@ -319,7 +319,7 @@ func TestRepairOfAStateThatCrashesItsBolt(t *testing.T) {
 
 	a.kill()
 	text, err := a.gust(submit("restored")...)
-	check(t, err)
+	testbed.Must(t, err)
 	a.kill()
 	a.followText(text, "gust state rm")
 	a.expect(true, "", submit("restored")...)
@@ -330,10 +330,10 @@ func TestTheAdviceOfRefusalsAboutStateWorks(t *testing.T) {
 	a := newAilingWithoutJava(t)
 	file := statefulProject(t)
 	original, err := os.ReadFile(file)
-	check(t, err)
+	testbed.Must(t, err)
 	submit := func(bolt, tasks string, flags ...string) []string {
 		text := strings.NewReplacer("id: sink", "id: "+bolt, "parallelism: 2", "parallelism: "+tasks).Replace(string(original))
-		check(t, os.WriteFile(file, []byte(text), 0o600))
+		testbed.Must(t, os.WriteFile(file, []byte(text), 0o600))
 		return slices.Concat([]string{"submit", file, "-c", "topology.max.spout.pending=100"}, asFlags(trialConf("none", "")), flags)
 	}
 	refusal := func(why string, args []string) (text string) {

@@ -34,7 +34,7 @@ func TestRepairOfAWorkerThatItsControlGroupKills(t *testing.T) {
 
 func TestABoltWithASnapshotIsRebalancedInstead(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	a := newAiling(t)
 	submit := func(tasks string) []string {
 		args := []string{"storm", "jar", "-c", "gust.topology.update=true", "-c", `gust.state.fields={"sink":["origin"]}`, jar, "org.gust.compat.Faulty", name, a.out}
@@ -53,7 +53,7 @@ func withoutHome(t *testing.T) (binary string, under []string) {
 	testbed.NeedProgram(t, "mvn", "make setup")
 	dir := t.TempDir()
 	binary = filepath.Join(dir, "bin", "gust")
-	check(t, exec.CommandContext(t.Context(), "install", "-D", testbed.Gust(t), binary).Run())
+	testbed.Must(t, exec.CommandContext(t.Context(), "install", "-D", testbed.Gust(t), binary).Run())
 	return binary, []string{"env", "STORM_HOME=", "XDG_DATA_HOME=" + dir}
 }
 
@@ -69,7 +69,7 @@ func (a *ailing) expectUnder(binary string, under []string, succeeds bool, want 
 
 func TestRepairOfASupervisorWithoutAStormHome(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	a := newAiling(t)
 	binary, under := withoutHome(t)
 	a.site.Binary = binary
@@ -84,7 +84,7 @@ func TestRepairOfASupervisorWithoutAStormHome(t *testing.T) {
 
 	a.expectUnder(binary, under, true, "", "storm-home")
 	a.site.Daemon("two").Stop()
-	check(t, a.site.StartDaemon(t.Context(), "two"))
+	testbed.Must(t, a.site.StartDaemon(t.Context(), "two"))
 	a.awaitRepair("no slot for")
 	a.expect(true, "", "storm", "kill", "second", "-w", "0")
 	a.awaitSuccess(move...)
@@ -95,19 +95,19 @@ func TestRepairOfASupervisorWithoutAStormHome(t *testing.T) {
 func homeClaiming(t *testing.T, version string) string {
 	t.Helper()
 	home, err := testbed.Home()
-	check(t, err)
+	testbed.Must(t, err)
 	dir := t.TempDir()
-	check(t, os.CopyFS(filepath.Join(dir, "lib-worker"), os.DirFS(filepath.Join(home, "lib-worker"))))
+	testbed.Must(t, os.CopyFS(filepath.Join(dir, "lib-worker"), os.DirFS(filepath.Join(home, "lib-worker"))))
 	const info = "storm-client-version-info.properties"
-	check(t, os.WriteFile(filepath.Join(dir, info), []byte("version="+version+"\n"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, info), []byte("version="+version+"\n"), 0o600))
 	client := filepath.Join(dir, "lib-worker", "storm-client-"+testbed.Version+".jar")
-	check(t, exec.CommandContext(t.Context(), "jar", "-uf", client, "-C", dir, info).Run())
+	testbed.Must(t, exec.CommandContext(t.Context(), "jar", "-uf", client, "-C", dir, info).Run())
 	return dir
 }
 
 func TestATridentJarIsSubmittedWithTheAdvisedRelease(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	a := newAiling(t)
 	binary, under := withoutHome(t)
 	submit := []string{"storm", "jar", jar, "org.gust.compat.TridentWordCount", name, a.out, "compat.rows=1000000", "topology.workers=1", "topology.stats.sample.rate=1"}

@@ -48,7 +48,7 @@ func (a *ailing) submitPatients(engine string, bolt *storm.ComponentObject) {
 		top.Bolt(id, func() component.Bolt { return nil }).From("to-" + id).Shuffle()
 	}
 	code, err := top.Storm()
-	check(a.t, err)
+	testbed.Must(a.t, err)
 	conf, files := top.Conf(), map[string]string{"source.py": "testdata/onset.py", "onset.py": "testdata/onset.py"}
 	for id := range ailments {
 		if code.Spouts["to-"+id].SpoutObject = python("source.py"); bolt != nil {
@@ -85,8 +85,8 @@ func TestEachAilmentBecomesAProblem(t *testing.T) {
 				return len(f.Slots) == 1 && f.Slots[0].Uptime >= 20 && len(f.Problems) == 0 &&
 					!slices.ContainsFunc(f.Components, func(c monitor.Component) bool { return c.Acked == 0 })
 			})
-			check(t, os.WriteFile(filepath.Join(a.out, "onset"), nil, 0o644))
-			defer func() { check(t, os.Remove(filepath.Join(a.out, "onset"))) }() // A child that hangs would outlive its JVM.
+			testbed.Must(t, os.WriteFile(filepath.Join(a.out, "onset"), nil, 0o644))
+			defer func() { testbed.Must(t, os.Remove(filepath.Join(a.out, "onset"))) }() // A child that hangs would outlive its JVM.
 			onset, left := time.Now(), maps.Clone(ailments)
 			delete(left, "well")
 			poll.Until(t, "a problem for each ailment", func() bool {

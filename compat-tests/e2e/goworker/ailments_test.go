@@ -36,11 +36,11 @@ func startAiling(t *testing.T, jvms int, conf []string) *ailing {
 	t.Helper()
 	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, JVMs: jvms, More: append(quick(), conf...)})
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	return &ailing{rig: r, site: s}
 }
 
@@ -59,7 +59,7 @@ func (a *ailing) submitBolt(script string, object *storm.ComponentObject, conf m
 
 func (a *ailing) flow() (f monitor.Flow) {
 	a.t.Helper()
-	check(a.t, a.ask(func(ctx context.Context, n *leader.Nimbus) (err error) {
+	testbed.Must(a.t, a.ask(func(ctx context.Context, n *leader.Nimbus) (err error) {
 		f, err = monitor.GetFlow.Ask(ctx, n.NimbusClient, monitor.Query{ID: a.id})
 		return err
 	}))
@@ -92,7 +92,7 @@ func (a *ailing) awaitCause(kind string, event cluster.EventKind, pattern string
 		})
 	})
 	a.await("the cause among the errors", func() (found bool) {
-		check(a.t, a.ask(func(ctx context.Context, n *leader.Nimbus) error {
+		testbed.Must(a.t, a.ask(func(ctx context.Context, n *leader.Nimbus) error {
 			info, err := n.GetTopologyInfoByNameWithOpts(ctx, name, &storm.GetInfoOptions{NumErrChoice: new(storm.NumErrorsChoice_ONE)})
 			found = err == nil && len(info.Errors["split"]) == 1 && cause.MatchString(info.Errors["split"][0].Error)
 			return err
@@ -105,11 +105,11 @@ func (a *ailing) awaitCause(kind string, event cluster.EventKind, pattern string
 func (a *ailing) awaitEvent(kind cluster.EventKind, cause *regexp.Regexp) {
 	a.t.Helper()
 	state, err := a.site.State(a.t.Context())
-	check(a.t, err)
+	testbed.Must(a.t, err)
 	defer state.Close()
 	a.await("the event", func() bool {
 		events, err := state.Events(a.t.Context())
-		check(a.t, err)
+		testbed.Must(a.t, err)
 		return slices.ContainsFunc(events, func(e cluster.Event) bool { return e.Kind == kind && e.Topology == a.id && cause.MatchString(e.Why) })
 	})
 }
@@ -147,7 +147,7 @@ func TestABoltThatDiesAtItsStartIsCritical(t *testing.T) {
 func TestARefusedBlobIsCritical(t *testing.T) {
 	t.Parallel()
 	a := newAiling(t)
-	check(t, a.site.PutBlob(t.Context(), "model.tgz", []byte("\x1f\x8b"+strings.Repeat("no archive", 100)), false))
+	testbed.Must(t, a.site.PutBlob(t.Context(), "model.tgz", []byte("\x1f\x8b"+strings.Repeat("no archive", 100)), false))
 	a.submitBolt("patient.py", nil, map[string]any{"topology.blobstore.map": map[string]any{"model.tgz": map[string]any{"uncompress": true}}})
 	a.awaitCause("cannot-start", cluster.CannotStart, `model\.tgz`)
 }

@@ -37,7 +37,7 @@ func (r *rig) awaitScaling(what string, holds func(monitor.Scaling) bool) {
 func TestAutoscalingFollowsTheLoad(t *testing.T) {
 	program := buildProgram(t, "surge")
 	r, site := newSiteRig(t)
-	offer := func(rate string) { check(t, os.WriteFile(filepath.Join(r.out, "rate"), []byte(rate), 0o600)) }
+	offer := func(rate string) { testbed.Must(t, os.WriteFile(filepath.Join(r.out, "rate"), []byte(rate), 0o600)) }
 	offer("200")
 	r.expect(true, "", r.submitArgs(program, "-c", "topology.workers=1")...)
 	r.awaitScaling("advice while it is off", func(s monitor.Scaling) bool { return s.Executors == 1 && s.Advised == 3 && s.Bounds == nil })
@@ -52,9 +52,9 @@ func TestAutoscalingFollowsTheLoad(t *testing.T) {
 	r.expect(true, "autoscaling", "history", name)
 	r.expect(false, "no earlier version that differs", "rollback", name)
 
-	check(t, site.Kill(gustcluster.Nimbus))
+	testbed.Must(t, site.Kill(gustcluster.Nimbus))
 	offer("30")
-	check(t, site.StartDaemon(t.Context(), gustcluster.Nimbus))
+	testbed.Must(t, site.StartDaemon(t.Context(), gustcluster.Nimbus))
 	r.awaitScaling("the new leader to shrink it", func(s monitor.Scaling) bool { return s.Executors == 1 && s.Bounds != nil && s.Advised > 0 })
 	r.expect(true, "to 1 executors by a rebalance", "events")
 

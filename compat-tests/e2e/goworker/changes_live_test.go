@@ -56,7 +56,7 @@ func (r *rig) changingFile(bolts string, more ...string) []string {
 	root, err := testbed.Root()
 	resources := filepath.Join(dir, "resources")
 	text := "spouts: [{id: pairs, command: python3 all.py Pairs, fields: [shop, item]}]\nbolts: [" + bolts + "]\n"
-	check(r.t, errors.Join(err, os.CopyFS(filepath.Join(resources, "gust"), os.DirFS(filepath.Join(root, "python", "gust"))),
+	testbed.Must(r.t, errors.Join(err, os.CopyFS(filepath.Join(resources, "gust"), os.DirFS(filepath.Join(root, "python", "gust"))),
 		os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS(filepath.Join(root, "python", "gust_state"))),
 		os.WriteFile(filepath.Join(resources, "all.py"), []byte(changingScript), 0o600), os.WriteFile(filepath.Join(dir, "t.yaml"), []byte(text), 0o600)))
 	return append([]string{"submit", filepath.Join(dir, "t.yaml"), "--name", name, "-c", "test.out=" + r.out, "-c", "gust.update.healthy.secs=1"}, more...)

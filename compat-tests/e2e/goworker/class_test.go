@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -24,7 +25,7 @@ func TestUnknownClassIsNamed(t *testing.T) {
 	}
 	from, to, worker := of["sentences"].ExecutorInfo.TaskStart, of["split"].ExecutorInfo.TaskStart, r.workers()
 	conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", fmt.Sprintf("localhost:%d", of["split"].Port))
-	check(t, err)
+	testbed.Must(t, err)
 	defer func() { _ = conn.Close() }()
 	const (
 		stream   = 4 // default, behind three of the system's
@@ -33,7 +34,7 @@ func TestUnknownClassIsNamed(t *testing.T) {
 		class    = 99
 	)
 	_, err = conn.Write([]byte{0, byte(to), 0, 0, 0, 5, byte(from), stream, anchors, oneValue, class})
-	check(t, err)
+	testbed.Must(t, err)
 	r.await("the error of split", func() bool { return len(r.info(id).Errors["split"]) > 0 })
 	said := r.info(id).Errors["split"][0].Error
 	for _, want := range []string{"class id 99", fmt.Sprintf("task %d, stream default", from), "gust.topology.worker.engine"} {

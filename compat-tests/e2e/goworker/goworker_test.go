@@ -54,7 +54,7 @@ func (r *rig) goesOn() {
 
 func (r *rig) engines(id string) {
 	t := r.t
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		text, err := n.GetTopologyConf(ctx, id)
 		if err != nil {
 			return err
@@ -76,7 +76,7 @@ func (r *rig) engines(id string) {
 // info is what Nimbus tells of the topology.
 func (r *rig) info(id string) (info *storm.TopologyInfo) {
 	r.t.Helper()
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) (err error) {
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) (err error) {
 		info, err = n.GetTopologyInfo(ctx, id)
 		return err
 	}))
@@ -122,7 +122,7 @@ func (r *rig) statistics(id string) {
 func (r *rig) workerDies() {
 	t := r.t
 	worker, children := r.workers()[0], r.children()
-	check(t, syscall.Kill(worker, syscall.SIGKILL))
+	testbed.Must(t, syscall.Kill(worker, syscall.SIGKILL))
 	r.await("another worker", func() bool {
 		now := r.workers()
 		return len(now) == 1 && now[0] != worker
@@ -140,7 +140,7 @@ func (r *rig) childDies(id string) {
 	worker := r.workers()
 	for _, script := range []string{"split.py", "sentences.py"} {
 		before := r.childrenOf(script)
-		check(t, syscall.Kill(before[0], syscall.SIGKILL))
+		testbed.Must(t, syscall.Kill(before[0], syscall.SIGKILL))
 		r.await("another "+script, func() bool {
 			now := r.childrenOf(script)
 			return len(now) == len(before) && !slices.Contains(now, before[0])
@@ -157,20 +157,20 @@ func (r *rig) childDies(id string) {
 
 func (r *rig) deactivate() {
 	t := r.t
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
 	r.await("rest", func() bool {
 		before := r.count("ack") + r.count("fail")
 		time.Sleep(700 * time.Millisecond) //nolint:forbidigo // it measures
 		return r.count("ack")+r.count("fail") == before
 	})
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Activate(ctx, name) }))
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Activate(ctx, name) }))
 	r.goesOn()
 }
 
 func (r *rig) rebalance(id string) {
 	t := r.t
 	worker := r.workers()[0]
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		return n.Rebalance(ctx, name, &storm.RebalanceOptions{WaitSecs: new(int32(0)), NumExecutors: map[string]int32{"split": 1}})
 	}))
 	r.await("five executors on another worker", func() bool {
@@ -186,7 +186,7 @@ func (r *rig) rebalance(id string) {
 func (r *rig) profile(id string) {
 	t := r.t
 	port := r.info(id).Executors[0].Port
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		return n.SetWorkerProfiler(ctx, id, &storm.ProfileRequest{
 			NodeInfo: &storm.NodeInfo{Node: "localhost", Port: []int64{int64(port)}}, Action: storm.ProfileAction_JSTACK_DUMP,
 		})
@@ -198,9 +198,9 @@ func (r *rig) profile(id string) {
 func (r *rig) supervisorDies(gust *gustcluster.Site) {
 	t := r.t
 	worker := r.workers()
-	check(t, gust.Kill(gustcluster.Dev))
+	testbed.Must(t, gust.Kill(gustcluster.Dev))
 	r.goesOn()
-	check(t, gust.StartDaemon(t.Context(), gustcluster.Dev))
+	testbed.Must(t, gust.StartDaemon(t.Context(), gustcluster.Dev))
 	r.goesOn()
 	if now := r.workers(); !slices.Equal(worker, now) {
 		t.Errorf("worker %v was replaced by %v", worker, now)
@@ -209,7 +209,7 @@ func (r *rig) supervisorDies(gust *gustcluster.Site) {
 
 func (r *rig) killTopology() {
 	t := r.t
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		return n.KillTopologyWithOpts(ctx, name, &storm.KillOptions{WaitSecs: new(int32(0))})
 	}))
 	r.await("no process to be left", func() bool { return len(r.processes()) == 0 })
@@ -237,19 +237,19 @@ func TestTwoSupervisors(t *testing.T) {
 		}
 	}
 	for _, pid := range r.workers()[:2] {
-		check(t, syscall.Kill(pid, syscall.SIGKILL))
+		testbed.Must(t, syscall.Kill(pid, syscall.SIGKILL))
 		r.await("another worker", func() bool { now := r.workers(); return len(now) == 4 && !slices.Contains(now, pid) })
 		r.goesOn()
 	}
 
 	// A supervisor is lost with its workers: the others learn where the executors went.
 	workers, err := s.Workers()
-	check(t, err)
+	testbed.Must(t, err)
 	s.Daemon("two").Kill()
 	lost := 0
 	for _, w := range workers {
 		if w.Supervisor == "two" {
-			check(t, w.Kill())
+			testbed.Must(t, w.Kill())
 			lost++
 		}
 	}
@@ -290,7 +290,7 @@ func TestGoTopology(t *testing.T) {
 				if own := testbed.Argv(worker)[0]; !strings.HasSuffix(own, "/resources/topology") {
 					t.Errorf("the worker's program is %s", own)
 				}
-				check(t, syscall.Kill(worker, syscall.SIGKILL))
+				testbed.Must(t, syscall.Kill(worker, syscall.SIGKILL))
 				r.await("its end", func() bool { return !slices.Contains(r.workers(), worker) })
 			}
 			t.Logf("milliseconds from exec to the first tuple: %q", r.notes("first.*"))

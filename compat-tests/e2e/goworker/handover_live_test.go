@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/multilang/component"
 )
@@ -22,24 +23,24 @@ func TestAHandOverOutlastsAnElectionOfZooKeeper(t *testing.T) {
 	zktest.Need(t)
 	gustcluster.Need(t, zktest.Members)
 	ensemble, err := zktest.StartEnsemble(t.Context(), t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(ensemble.Stop)
 	r, site := newContainerRig(t, ensemble)
 	ensemble.Kill(0)
 	ensemble.Kill(1)
 	r.await("the end of the quorum", func() bool { return ensemble.Mode(t.Context(), 2) == "" })
-	check(t, site.Kill(gustcluster.Nimbus))
+	testbed.Must(t, site.Kill(gustcluster.Nimbus))
 	r.expectHandOverAfterOutage(site, func() {
-		check(t, ensemble.Start(t.Context()))
-		check(t, site.StartDaemon(t.Context(), gustcluster.Nimbus))
+		testbed.Must(t, ensemble.Start(t.Context()))
+		testbed.Must(t, site.StartDaemon(t.Context(), gustcluster.Nimbus))
 	})
 }
 
 // This happens in the change from the single server to an ensemble.
 func TestAHandOverOutlastsARestartOfTheSingleServer(t *testing.T) {
 	r, site := newContainerRig(t, nil)
-	check(t, site.Kill(gustcluster.ZooKeeper))
-	r.expectHandOverAfterOutage(site, func() { check(t, site.StartDaemon(t.Context(), gustcluster.ZooKeeper)) })
+	testbed.Must(t, site.Kill(gustcluster.ZooKeeper))
+	r.expectHandOverAfterOutage(site, func() { testbed.Must(t, site.StartDaemon(t.Context(), gustcluster.ZooKeeper)) })
 }
 
 // newContainerRig has three supervisors, of which "one" runs the worker. The ensemble may be nil.
@@ -47,23 +48,23 @@ func newContainerRig(t *testing.T, ensemble *zktest.Ensemble) (*rig, *gustcluste
 	t.Helper()
 	program := buildProgram(t, "counting")
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	site := gustcluster.Prepare(t, gustcluster.Options{
 		Dir: dir, Ensemble: ensemble, Supervisors: map[string]string{"one": "localhost"}, Slots: 2, JVMs: gustcluster.NoJVMs,
 		More: quick(), Env: []string{"GUST_CONTAINER=true"},
 	})
 	r := &rig{t: t, dir: dir, port: site.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(site.Stop) })
-	check(t, site.Start(t.Context()))
+	testbed.Must(t, site.Start(t.Context()))
 	top := component.NewTopology(name).Workers(1).Ackers(1).MessageTimeout(5)
 	top.Spout("numbers", func() component.Spout { return nil }).Output("number")
 	top.Bolt("linked", func() component.Bolt { return nil }).Ticks(1).From("numbers").Shuffle().Output("number")
 	code, err := top.Storm()
-	check(t, err)
+	testbed.Must(t, err)
 	r.submitWith(code, top.Conf(), map[string]string{component.Binary: program})
 	for _, supervisor := range []string{"two", "three"} {
-		check(t, site.AddSupervisor(supervisor, "localhost"))
-		check(t, site.StartDaemon(t.Context(), supervisor))
+		testbed.Must(t, site.AddSupervisor(supervisor, "localhost"))
+		testbed.Must(t, site.StartDaemon(t.Context(), supervisor))
 	}
 	r.goesOn()
 	return r, site

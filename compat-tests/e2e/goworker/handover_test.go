@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -21,19 +22,19 @@ import (
 func TestSupervisorsInContainersHandTheirWorkOver(t *testing.T) {
 	program := buildProgram(t, "counting")
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	site := gustcluster.Prepare(t, gustcluster.Options{
 		Dir: dir, Supervisors: map[string]string{"one": "localhost", "two": "localhost"}, Slots: 2, JVMs: gustcluster.NoJVMs,
 		More: quick(), Env: []string{"GUST_CONTAINER=true"},
 	})
 	r := &rig{t: t, dir: dir, port: site.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(site.Stop) })
-	check(t, site.Start(t.Context()))
+	testbed.Must(t, site.Start(t.Context()))
 	top := component.NewTopology(name).Workers(1).Ackers(1).MessageTimeout(5)
 	top.Spout("numbers", func() component.Spout { return nil }).Output("number")
 	top.Bolt("linked", func() component.Bolt { return nil }).Ticks(1).From("numbers").Shuffle().Output("number")
 	code, err := top.Storm()
-	check(t, err)
+	testbed.Must(t, err)
 	r.submitWith(code, top.Conf(), map[string]string{component.Binary: program})
 	r.goesOn()
 
@@ -50,17 +51,17 @@ func TestSupervisorsInContainersHandTheirWorkOver(t *testing.T) {
 			}
 		}
 	}
-	check(t, site.AddSupervisor("three", "localhost"))
-	check(t, site.StartDaemon(t.Context(), "three"))
+	testbed.Must(t, site.AddSupervisor("three", "localhost"))
+	testbed.Must(t, site.StartDaemon(t.Context(), "three"))
 	stop("handing workers", "one", "two")
-	check(t, os.RemoveAll(site.LocalDir("two")))
+	testbed.Must(t, os.RemoveAll(site.LocalDir("two")))
 	r.goesOn()
 
-	check(t, site.StartDaemon(t.Context(), "one"))
+	testbed.Must(t, site.StartDaemon(t.Context(), "one"))
 	stop("handing workers", "three")
-	check(t, os.RemoveAll(site.LocalDir("three")))
+	testbed.Must(t, os.RemoveAll(site.LocalDir("three")))
 	r.goesOn()
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
 	r.await("the spout to stop", func() bool { return r.count("stop") > 0 })
 	acked := r.count("ack")
 	r.await("a count of at least the acked tuples", func() bool {

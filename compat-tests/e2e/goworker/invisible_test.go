@@ -33,15 +33,15 @@ type sight struct {
 
 func TestAComponentSeesTheSameOnBothEngines(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	s := gustcluster.Prepare(t, gustcluster.Options{
 		Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: quick(),
 		MoreOf: map[string][]string{"one": {"machine.scratch: /mnt/fast", "machine.or.topology: machine", "topology.subprocess.timeout.secs: 77"}},
 	})
-	check(t, os.WriteFile(filepath.Join(dir, "confs", "one", "storm-cluster-auth.yaml"), []byte("daemons.only: true\n"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "confs", "one", "storm-cluster-auth.yaml"), []byte("daemons.only: true\n"), 0o600))
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 
 	onJava, onGo := r.observe(s, "java"), r.observe(s, "auto")
 	if onGo.Conf["gust.topology.engines"] == nil || onJava.Conf["gust.topology.engines"] != nil {
@@ -83,10 +83,10 @@ func (r *rig) observe(s *gustcluster.Site, engine string) (seen sight) {
 		"topology.environment": map[string]string{"GREETING": "hello"},
 	}, map[string]string{"observer.py": "testdata/observer.py"})
 	r.await("the report of the spout", func() bool { return r.notes(id) != "" })
-	check(r.t, json.Unmarshal([]byte(strings.ReplaceAll(r.notes(id), id, "ID")), &seen))
+	testbed.Must(r.t, json.Unmarshal([]byte(strings.ReplaceAll(r.notes(id), id, "ID")), &seen))
 	seen.Slots = r.summary().NumWorkers
-	check(r.t, s.KillTopology(r.t.Context(), name))
-	check(r.t, testbed.Await(r.t.Context(), "the name to be free", 50*time.Millisecond, func() (free bool, err error) {
+	testbed.Must(r.t, s.KillTopology(r.t.Context(), name))
+	testbed.Must(r.t, testbed.Await(r.t.Context(), "the name to be free", 50*time.Millisecond, func() (free bool, err error) {
 		err = r.ask(func(ctx context.Context, n *leader.Nimbus) (err error) {
 			free, err = n.IsTopologyNameAllowed(ctx, name)
 			return err

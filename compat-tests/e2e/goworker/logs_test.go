@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -23,7 +24,7 @@ func TestMetricsAndEvents(t *testing.T) {
 		"topology.metrics.consumer.register": []any{map[string]any{"class": "org.apache.storm.metric.LoggingMetricsConsumer", "parallelism.hint": 1}},
 	})
 	name := r.info(id).Name
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Debug(ctx, name, "", true, 10) }))
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Debug(ctx, name, "", true, 10) }))
 	for file, line := range map[string]*regexp.Regexp{
 		"worker.log.metrics": regexp.MustCompile(`(\d+):split\s+__execute-count\S*\s+[1-9]`),
 		"events.log":         regexp.MustCompile(`,split,(\d+),,\[\w+`),
@@ -31,7 +32,7 @@ func TestMetricsAndEvents(t *testing.T) {
 		r.await("both tasks of split in "+file, func() bool {
 			return slices.ContainsFunc(r.artifacts(id, "*", file), func(path string) bool {
 				text, err := os.ReadFile(path)
-				check(t, err)
+				testbed.Must(t, err)
 				tasks := map[string]bool{}
 				for _, match := range line.FindAllSubmatch(text, -1) {
 					tasks[string(match[1])] = true

@@ -43,7 +43,7 @@ func TestBoltsMoveAlone(t *testing.T) {
 		clean[bolt] = clean[bolt] || r.count("fail") == failed
 	}
 	r.await("the end of the second worker", func() bool { return slices.Equal(r.workers(), []int{first}) && len(r.children()) == 1 })
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
 	r.await("an ack for each tuple", func() bool { return r.count("stop") == 1 && r.count("ack") == r.count("emit") })
 	emitted, failed := r.count("emit"), r.count("fail")
 	t.Logf("%d tuples, %d failed", emitted, failed)
@@ -64,11 +64,11 @@ func (r *rig) submitCounting(program string) {
 	top.Bolt("linked", func() component.Bolt { return nil }).Ticks(1).From("numbers").Shuffle().Output("number")
 	top.Bolt("shell", func() component.Bolt { return nil }).Ticks(1).From("linked").Shuffle()
 	code, err := top.Storm()
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	code.Bolts["shell"].BoltObject.Shell = &storm.ShellComponent{ExecutionCommand: "python3", Script: "keep.py"}
 	files := map[string]string{component.Binary: program, "keep.py": "testdata/keep.py"}
 	library, err := filepath.Glob("../../../stateapi/python/gust_state/*.py")
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	for _, file := range library {
 		files["gust_state/"+filepath.Base(file)] = file
 	}
@@ -91,6 +91,6 @@ func (r *rig) counted(bolt string) (worker, count int) {
 	r.t.Helper()
 	lines := strings.Split(r.notes(bolt), "\n")
 	_, err := fmt.Sscan(lines[max(len(lines)-2, 0)], &worker, &count)
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	return worker, count
 }

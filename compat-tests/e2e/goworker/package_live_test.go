@@ -29,11 +29,11 @@ func (r *rig) submitPackage(last string) {
 	top.Bolt("relay", func() component.Bolt { return nil }).From("numbers").Shuffle().Output("number")
 	top.Bolt("last", func() component.Bolt { return nil }).Ticks(1).From("relay").Shuffle()
 	code, err := top.Storm()
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	files := map[string]string{"package.py": "testdata/package.py"}
 	shell := func(class string) *storm.ShellComponent {
 		script := filepath.Join(r.t.TempDir(), class+".sh") // Storm passes a script as one argument
-		check(r.t, os.WriteFile(script, []byte("exec python3 -m gust package:"+class+"\n"), 0o600))
+		testbed.Must(r.t, os.WriteFile(script, []byte("exec python3 -m gust package:"+class+"\n"), 0o600))
 		files[class+".sh"] = script
 		return &storm.ShellComponent{ExecutionCommand: "sh", Script: class + ".sh"}
 	}
@@ -41,7 +41,7 @@ func (r *rig) submitPackage(last string) {
 	code.Bolts["relay"].BoltObject.Shell = shell("Relay")
 	code.Bolts["last"].BoltObject.Shell = shell(last)
 	library, err := filepath.Glob("../../../python/gust*/*.py")
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	for _, file := range library {
 		files[strings.TrimPrefix(file, "../../../python/")] = file
 	}
@@ -52,7 +52,7 @@ func (r *rig) submitPackage(last string) {
 
 // stopSpout deactivates the topology.
 func (r *rig) stopSpout() {
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
 	r.await("the spout to stop", func() bool { return r.count("stop") == 1 })
 }
 
@@ -60,7 +60,7 @@ func TestPackageOnStockStorm(t *testing.T) {
 	stock := gustcluster.NewStock(t)
 	r := &rig{t: t, dir: stock.Dir, port: stock.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(stock.Stop) })
-	check(t, stock.Start(t.Context()))
+	testbed.Must(t, stock.Start(t.Context()))
 	r.submitPackage("Sink")
 	r.goesOn()
 	r.await("more acks than tuples may be pending", func() bool { return r.count("ack") > 2000 })
@@ -77,7 +77,7 @@ func (r *rig) artifactText() string {
 	var all strings.Builder
 	for _, file := range r.artifacts("*", "*", "worker.log") {
 		text, err := os.ReadFile(file)
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		all.Write(text)
 	}
 	return all.String()
@@ -96,7 +96,7 @@ func TestPackageKeepsWhatItAcked(t *testing.T) {
 	for range 2 {
 		pids := r.processes()
 		at := slices.IndexFunc(pids, func(pid int) bool { return slices.Contains(testbed.Argv(pid), "package:Keep") })
-		check(t, syscall.Kill(pids[at], syscall.SIGKILL))
+		testbed.Must(t, syscall.Kill(pids[at], syscall.SIGKILL))
 		flows()
 	}
 	r.move("last")
@@ -108,9 +108,9 @@ func TestPackageKeepsWhatItAcked(t *testing.T) {
 		return second != 0 && second != first
 	})
 	flows()
-	check(t, syscall.Kill(second, syscall.SIGKILL))
+	testbed.Must(t, syscall.Kill(second, syscall.SIGKILL))
 	flows()
-	check(t, os.WriteFile(filepath.Join(r.out, "enough"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(r.out, "enough"), nil, 0o600))
 	r.await("an ack for every number", func() bool { return r.count("done") == 1 && r.count("ack") == r.count("emit") })
 	r.await("a state with every number", func() bool {
 		_, kept := r.counted("last")

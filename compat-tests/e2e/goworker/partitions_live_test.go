@@ -43,7 +43,7 @@ func newParted(t *testing.T, conf ...string) *parted {
 	network := netns.New(t, append([]string{gustcluster.ZooKeeper, gustcluster.Nimbus, "second"}, partedSupervisors...)...)
 	hosts := network.Hosts
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	o := gustcluster.Options{
 		Dir: dir, Slots: 2, JVMs: gustcluster.NoJVMs, Center: hosts[gustcluster.ZooKeeper], Under: network.Under(), Supervisors: map[string]string{},
 		Standbys: map[string]string{gustcluster.Nimbus: hosts[gustcluster.Nimbus], "second": hosts["second"]},
@@ -55,15 +55,15 @@ func newParted(t *testing.T, conf ...string) *parted {
 	s := gustcluster.Prepare(t, o)
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir(), seeds: []string{hosts[gustcluster.Nimbus], hosts["second"]}}
 	t.Cleanup(func() { r.end(s.Stop) })
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	state, err := s.State(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(state.Close)
 	top := component.NewTopology(name).Workers(1).Ackers(1).MaxSpoutPending(60).MessageTimeout(5)
 	top.Spout("numbers", func() component.Spout { return nil }).Output("number")
 	top.Bolt("linked", func() component.Bolt { return nil }).Ticks(1).From("numbers").Shuffle().Output("number")
 	code, err := top.Storm()
-	check(t, err)
+	testbed.Must(t, err)
 	r.submitWith(code, top.Conf(), map[string]string{component.Binary: program})
 	r.goesOn()
 	return &parted{r, s, network, state}
@@ -96,7 +96,7 @@ func (p *parted) roles() map[string][]string {
 	})
 	f := p.awaitCalm("supervisor-lost", "worker-dead", "state-recovering", "state-no-copy", "state-conflict")
 	first, err := p.site.Leader(p.t.Context())
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	roles := map[string][]string{
 		"zk": {gustcluster.ZooKeeper}, "leader": {first}, "all": partedSupervisors,
 		"standby": slices.DeleteFunc(p.site.Nimbuses(), func(name string) bool { return name == first }),
@@ -120,7 +120,7 @@ func (p *parted) keptEverything() {
 		return counted >= acked
 	})
 	events, err := p.state.Events(p.t.Context())
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	if at := slices.IndexFunc(events, func(e cluster.Event) bool { return e.Kind == cluster.StateLost }); at >= 0 {
 		p.t.Fatal(events[at].Why)
 	}
@@ -203,11 +203,11 @@ func TestALostLeaderIsReplacedWhileItsSessionLasts(t *testing.T) {
 	p := newParted(t)
 	roles := p.roles()
 	standby := roles["standby"][0]
-	check(t, p.site.Kill(standby))
-	check(t, p.site.StartDaemon(t.Context(), standby))
+	testbed.Must(t, p.site.Kill(standby))
+	testbed.Must(t, p.site.StartDaemon(t.Context(), standby))
 	p.await("the new standby to watch the leader", func() bool { return strings.Contains(p.site.Daemon(standby).Output(), "watching the port") })
 	primary, err := p.site.SupervisorID(roles["primary"][0])
-	check(t, err)
+	testbed.Must(t, err)
 	p.network.Unplug(roles["leader"][0])
 	p.network.Unplug(roles["primary"][0])
 	lost := time.Now()
@@ -226,11 +226,11 @@ func TestANewLeaderAssignsNothingToTheLostMachine(t *testing.T) {
 	p := newParted(t)
 	roles := p.roles()
 	primary := roles["primary"][0]
-	check(t, p.site.Kill(primary))
+	testbed.Must(t, p.site.Kill(primary))
 	manyPorts := fmt.Sprintf("supervisor.slots.ports: [%d, 6701, 6702, 6703, 6704, 6705]", p.awaitCalm().Slots[0].Port)
 	p.site.MoreOf = map[string][]string{primary: {manyPorts}}
-	check(t, p.site.WriteConfOf(primary))
-	check(t, p.site.StartDaemon(t.Context(), primary))
+	testbed.Must(t, p.site.WriteConfOf(primary))
+	testbed.Must(t, p.site.StartDaemon(t.Context(), primary))
 	p.goesOn()
 	successor := p.site.Daemon(roles["standby"][0])
 	p.await("the standby to watch the leader", func() bool { return strings.Contains(successor.Output(), "watching the port") })
@@ -250,10 +250,10 @@ func TestStarvedDaemonsKeepTheirLeader(t *testing.T) {
 	roles := p.roles()
 	for _, daemon := range []string{roles["leader"][0], gustcluster.ZooKeeper, roles["standby"][0]} {
 		pid := p.site.Daemon(daemon).PID()
-		check(t, syscall.Kill(pid, syscall.SIGSTOP))
+		testbed.Must(t, syscall.Kill(pid, syscall.SIGSTOP))
 		stopped := time.Now()
 		p.await("longer than a lost machine is waited for", func() bool { return time.Since(stopped) > 9*time.Second })
-		check(t, syscall.Kill(pid, syscall.SIGCONT))
+		testbed.Must(t, syscall.Kill(pid, syscall.SIGCONT))
 		p.goesOn()
 	}
 	if changes := p.eventsOf(cluster.NewLeader); len(changes) > 0 || p.roles()["leader"][0] != roles["leader"][0] {
@@ -264,6 +264,6 @@ func TestStarvedDaemonsKeepTheirLeader(t *testing.T) {
 func (p *parted) eventsOf(kind cluster.EventKind) []cluster.Event {
 	p.t.Helper()
 	events, err := p.state.Events(p.t.Context())
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	return slices.DeleteFunc(events, func(e cluster.Event) bool { return e.Kind != kind })
 }

@@ -26,7 +26,7 @@ func (r *rig) rebalanceTo(options storm.RebalanceOptions) {
 	if options.WaitSecs == nil {
 		options.WaitSecs = new(int32)
 	}
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Rebalance(ctx, name, &options) }))
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Rebalance(ctx, name, &options) }))
 	r.await("the end of the rebalance", func() bool { return r.summary().Status == "ACTIVE" })
 }
 
@@ -44,9 +44,9 @@ func (r *rig) keeps(what string, before []int, stayed, total int) {
 func (r *rig) losesNothing(what string) {
 	r.t.Helper()
 	r.goesOn()
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, name) }))
 	r.await("an ack for each tuple after "+what, func() bool { return r.count("stop") == r.count("start") && r.count("ack") == r.count("emit") })
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Activate(ctx, name) }))
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Activate(ctx, name) }))
 	r.goesOn()
 	r.t.Logf("after %s: %d tuples, %d failed", what, r.count("emit"), r.count("fail"))
 }
@@ -56,7 +56,7 @@ func (r *rig) rebalanceDuringMove(s *gustcluster.Site, options storm.RebalanceOp
 	r.t.Helper()
 	binary := testbed.Gust(r.t)
 	state, err := s.State(r.t.Context())
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	defer state.Close()
 	watching, stop := context.WithCancel(r.t.Context())
 	outcome := make(chan string, 1)
@@ -96,11 +96,11 @@ func TestRebalancesOfGoBoltsWithoutAWaitLoseNoTuple(t *testing.T) {
 	r.keeps("fewer workers", before, 2, 3)
 
 	before = r.workers()
-	check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		return n.Rebalance(ctx, name, &storm.RebalanceOptions{WaitSecs: new(int32(3)), TopologyConfOverrides: new(`{"topology.max.spout.pending": 5000}`)})
 	}))
 	s.Daemon("nimbus").Kill()
-	check(t, s.StartDaemon(t.Context(), "nimbus"))
+	testbed.Must(t, s.StartDaemon(t.Context(), "nimbus"))
 	r.await("the end of the rebalance", func() bool { return r.summary().Status == "ACTIVE" })
 	r.keeps("a spout's key and a restart of Nimbus", before, 2, 3)
 

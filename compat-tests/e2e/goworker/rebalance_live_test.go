@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -41,7 +42,7 @@ func limitedConf(t *testing.T) (root string, lines []string) {
 			parent := filepath.Join(groupOf(t, os.Getpid(), controller), root)
 			groups, _ := filepath.Glob(parent + "/*-*-*")
 			for _, dir := range append(groups, parent) {
-				check(t, os.Remove(dir))
+				testbed.Must(t, os.Remove(dir))
 			}
 		}
 	})
@@ -68,7 +69,7 @@ func TestARebalanceOfLimitedWorkersLosesNothing(t *testing.T) {
 	rebalance := func(options *storm.RebalanceOptions) (stayed int) {
 		t.Helper()
 		before, failed := r.workers(), r.count("fail")
-		check(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Rebalance(ctx, name, options) }))
+		testbed.Must(t, r.ask(func(ctx context.Context, n *leader.Nimbus) error { return n.Rebalance(ctx, name, options) }))
 		r.await("the end of the rebalance", func() bool { return r.summary().Status == "ACTIVE" })
 		r.goesOn()
 		if now := r.count("fail"); now != failed {

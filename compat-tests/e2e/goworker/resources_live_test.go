@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -35,7 +36,7 @@ func TestKeyedStateFollowsTheResourceAwareScheduler(t *testing.T) {
 		t.Fatalf("a request beyond the supervisors' four cores: %v", err)
 	}
 	acked, before := r.count("ack"), r.workers()
-	check(t, request(300)) // The two bolts no longer fit on one supervisor.
+	testbed.Must(t, request(300)) // The two bolts no longer fit on one supervisor.
 	r.await("each bolt in a new worker of its own", func() bool {
 		linked, _ := r.counted("linked")
 		shell, _ := r.counted("shell")

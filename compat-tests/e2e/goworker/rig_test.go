@@ -56,7 +56,7 @@ func newRig(t *testing.T) (*rig, *gustcluster.Site) {
 	gust := gustcluster.NewDev(t, quick()...)
 	r := &rig{t: t, dir: gust.Dir, port: gust.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(gust.Stop) })
-	check(t, gust.Start(t.Context()))
+	testbed.Must(t, gust.Start(t.Context()))
 	return r, gust
 }
 
@@ -65,13 +65,13 @@ func newSiteRig(t *testing.T, conf ...string) (*rig, *gustcluster.Site) {
 	t.Helper()
 	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	s := gustcluster.Prepare(t, gustcluster.Options{
 		Dir: dir, Supervisors: map[string]string{"one": "localhost", "two": "localhost"}, Slots: 4, More: append(quick(), conf...),
 	})
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	return r, s
 }
 
@@ -84,12 +84,12 @@ func (r *rig) in(t *testing.T) *rig {
 }
 
 func (r *rig) end(stop func() error) {
-	check(r.t, stop())
+	testbed.Must(r.t, stop())
 	// Children of a worker that was killed end when they find their pipes closed.
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	err := testbed.Await(ctx, "no process to be left", 50*time.Millisecond, func() (bool, error) { return len(r.processes()) == 0, nil })
-	check(r.t, err)
+	testbed.Must(r.t, err)
 }
 
 // ask calls Nimbus.
@@ -123,10 +123,10 @@ func (r *rig) submitWith(code *storm.StormTopology, conf map[string]any, resourc
 	r.t.Helper()
 	conf["test.out"] = r.out
 	text, err := json.Marshal(conf)
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	jar, err := resourceJar(resources)
-	check(r.t, err)
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(r.t, err)
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		location, err := gustcluster.UploadFrom(ctx, n, bytes.NewReader(jar))
 		if err != nil {
 			return err
@@ -206,7 +206,7 @@ func wordCount() *storm.StormTopology {
 // summary is the topology as Nimbus lists it.
 func (r *rig) summary() (found *storm.TopologySummary) {
 	r.t.Helper()
-	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
+	testbed.Must(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		info, err := n.GetClusterInfo(ctx)
 		if err != nil {
 			return err
@@ -246,7 +246,7 @@ func (r *rig) childrenOf(script string) (pids []int) {
 func (r *rig) processes() []int {
 	r.t.Helper()
 	all, err := testbed.Running()
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	return slices.DeleteFunc(all, func(pid int) bool {
 		dir, err := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid))
 		return err != nil || !strings.HasPrefix(dir, r.dir+"/")
@@ -259,11 +259,11 @@ func (r *rig) count(what string) int { return strings.Count(r.notes("spout.*"), 
 // notes is what components have written into files of that name.
 func (r *rig) notes(pattern string) string {
 	files, err := filepath.Glob(filepath.Join(r.out, pattern))
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	var all strings.Builder
 	for _, file := range files {
 		text, err := os.ReadFile(file)
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		all.Write(text)
 	}
 	return all.String()
@@ -279,7 +279,7 @@ func (r *rig) artifacts(pattern ...string) (files []string) {
 	r.t.Helper()
 	for _, logs := range []string{"logs", "logs/*"} {
 		found, err := filepath.Glob(filepath.Join(append([]string{r.dir, logs, "workers-artifacts"}, pattern...)...))
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		files = append(files, found...)
 	}
 	return files
@@ -291,7 +291,7 @@ func (r *rig) artifact(id string, port int32, pattern string) string {
 	var all strings.Builder
 	for _, file := range r.artifacts(id, strconv.Itoa(int(port)), pattern) {
 		text, err := os.ReadFile(file)
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		all.Write(text)
 	}
 	return all.String()
@@ -308,11 +308,4 @@ func (r *rig) logs() string {
 		fmt.Fprintf(&all, "%s:\n%s\n", file, testbed.Tail(file))
 	}
 	return all.String()
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -86,7 +86,7 @@ func TestTapOnJavaWorkers(t *testing.T) {
 func TestTapOnASecureCluster(t *testing.T) {
 	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	conf := config.Merge(digesttest.Conf(t, "storm", "ann", "reader", "bob"), config.Conf{
 		config.NimbusAuthorizer: authz.AuthorizerPackage + "SimpleACLAuthorizer", config.SupervisorAuthorizer: authz.AuthorizerPackage + "NoopAuthorizer",
 		config.NimbusAdmins: []any{"storm"}, config.NimbusSupervisorUsers: []any{"storm"}, config.NimbusUsers: []any{"ann", "reader", "bob"},
@@ -97,7 +97,7 @@ func TestTapOnASecureCluster(t *testing.T) {
 	})
 	r := &rig{t: t, dir: dir, port: site.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(site.Stop) })
-	check(t, site.Start(t.Context()))
+	testbed.Must(t, site.Start(t.Context()))
 	as := func(user string, args ...string) []string {
 		const login = "java.security.auth.login.config"
 		return append(args, "-c", fmt.Sprintf("%s=%s", login, digesttest.Conf(t, user)[login]))
@@ -114,16 +114,16 @@ func TestTapOnASecureCluster(t *testing.T) {
 	r.expect(false, "not authorized", as("bob", "tap", name, "split")...)
 
 	conn, err := rpc.Dial(t.Context(), fmt.Sprint("127.0.0.2:", site.SupervisorPort("one")), digesttest.Login(t, "bob"))
-	check(t, err)
+	testbed.Must(t, err)
 	order := tap.Order{Query: tap.Query{Component: "split", Count: 1, WaitMillis: 1000}, Port: site.SlotPorts("one")[0]}
 	if _, err := tap.WorkerCall().Ask(t.Context(), storm.NewNimbusClient(conn), order); extension.CodeOf(err) != extension.Denied {
 		t.Errorf("an order that Nimbus has not signed: %v", err)
 	}
-	check(t, conn.Close())
+	testbed.Must(t, conn.Close())
 
 	r.await("the audit log", func() bool {
 		var audit []byte
-		check(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) (err error) {
+		testbed.Must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) (err error) {
 			if strings.HasSuffix(path, "audit/nimbus.log") {
 				audit, err = os.ReadFile(path)
 			}
@@ -131,7 +131,7 @@ func TestTapOnASecureCluster(t *testing.T) {
 		}))
 		return regexp.MustCompile(`"user":"ann".*"operation":"tap","subject":"words","allowed":true(?s:.*)"user":"bob".*"operation":"tap".*"allowed":false`).Match(audit)
 	})
-	check(t, site.Kill("two"))
+	testbed.Must(t, site.Kill("two"))
 	r.expect(true, "warning: worker 127.0.0.3:", as("ann", "tap", name, "split")...)
 }
 
@@ -140,11 +140,11 @@ func pythonProject(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	jar, err := resourceJar(map[string]string{"sentences.py": "testdata/sentences.py", "split.py": "testdata/split.py"})
-	check(t, err)
+	testbed.Must(t, err)
 	files, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
-	check(t, err)
-	check(t, os.CopyFS(dir, files))
+	testbed.Must(t, err)
+	testbed.Must(t, os.CopyFS(dir, files))
 	path := filepath.Join(dir, "words.yaml")
-	check(t, os.WriteFile(path, fmt.Appendf(nil, pythonWords, "split.py, parallelism: 2"), 0o600))
+	testbed.Must(t, os.WriteFile(path, fmt.Appendf(nil, pythonWords, "split.py, parallelism: 2"), 0o600))
 	return path
 }

@@ -13,6 +13,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const pythonWords = `name: words
@@ -27,14 +29,14 @@ func TestBrokenVersionsAreRolledBack(t *testing.T) {
 	r, _ := newSiteRig(t)
 	dir := t.TempDir()
 	jar, err := resourceJar(map[string]string{"sentences.py": "testdata/sentences.py", "split.py": "testdata/split.py"})
-	check(t, err)
+	testbed.Must(t, err)
 	files, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
-	check(t, err)
-	check(t, os.CopyFS(dir, files))
-	check(t, os.WriteFile(filepath.Join(dir, "resources", "broken.py"), []byte("import no_such_module\n"), 0o600))
+	testbed.Must(t, err)
+	testbed.Must(t, os.CopyFS(dir, files))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "resources", "broken.py"), []byte("import no_such_module\n"), 0o600))
 	file := func(script string) string {
 		path := filepath.Join(dir, script+".yaml")
-		check(t, os.WriteFile(path, fmt.Appendf(nil, pythonWords, script), 0o600))
+		testbed.Must(t, os.WriteFile(path, fmt.Appendf(nil, pythonWords, script), 0o600))
 		return path
 	}
 	r.expect(true, "", r.submitArgs(file("split.py"))...)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // faultyBuild is a fault, and what the update must say about it.
@@ -57,7 +58,7 @@ func (r *rig) expectRollbacks(submit func(fault string) []string, builds ...faul
 
 func TestFaultyJarsAreRolledBack(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	r := newAiling(t)
 	submit := func(fault string) []string {
 		args := []string{"storm", "jar", "-c", "gust.topology.update=true", jar, "org.gust.compat.Faulty", name, r.out}
@@ -88,7 +89,7 @@ func (r *rig) expectRefusal(why string, args ...string) string {
 
 func TestAJarWithChangedFieldsIsRefused(t *testing.T) {
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	r := newAiling(t)
 	submit := func(bolt, fault, fields string, flags ...string) []string {
 		args := append([]string{"storm", "jar", "-c", "gust.topology.update=true", "-c", `gust.state.fields={"sink":[` + fields + `]}`}, flags...)
@@ -124,7 +125,7 @@ func statefulProject(t *testing.T) string {
 	t.Helper()
 	file := scriptProject(t, "retyped.py", "parallelism: 2, inputs: [{from: numbers, fields: [number]}]")
 	for _, library := range []string{"gust", "gust_state"} {
-		check(t, os.CopyFS(filepath.Join(filepath.Dir(file), "resources", library), os.DirFS(filepath.Join("../../../python", library))))
+		testbed.Must(t, os.CopyFS(filepath.Join(filepath.Dir(file), "resources", library), os.DirFS(filepath.Join("../../../python", library))))
 	}
 	return file
 }
@@ -155,12 +156,12 @@ bolts:
 `, script, bolt)
 	dir := t.TempDir()
 	jar, err := resourceJar(map[string]string{script: filepath.Join("testdata", script)})
-	check(t, err)
+	testbed.Must(t, err)
 	files, err := zip.NewReader(bytes.NewReader(jar), int64(len(jar)))
-	check(t, err)
-	check(t, os.CopyFS(dir, files))
+	testbed.Must(t, err)
+	testbed.Must(t, os.CopyFS(dir, files))
 	file := filepath.Join(dir, "words.yaml")
-	check(t, os.WriteFile(file, []byte(topology), 0o600))
+	testbed.Must(t, os.WriteFile(file, []byte(topology), 0o600))
 	return file
 }
 

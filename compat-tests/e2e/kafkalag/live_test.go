@@ -9,7 +9,6 @@ package kafkalag
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -26,13 +25,6 @@ import (
 
 const password = kafkatest.Password
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func run(t *testing.T, argv ...string) {
 	t.Helper()
 	if text, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
@@ -48,7 +40,7 @@ func submit(t *testing.T, s *gustcluster.Site, jars, dir string, listeners []str
 	run(t, "jar", "cf", jar, "-C", dir+"/classes", ".")
 	args := append(append([]string{dir, password}, listeners...), spout)
 	_, err := harness.Submit(t.Context(), s.Dir, harness.Submission{Jar: jar, Path: jar + ":" + spout, Main: "Lag", Args: args})
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 type lag struct {
@@ -59,13 +51,13 @@ type lag struct {
 func lagsOf(t *testing.T, s *gustcluster.Site, name string) (lags map[string]lag) {
 	t.Helper()
 	id, err := s.TopologyID(t.Context(), name)
-	must(t, err)
+	testbed.Must(t, err)
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/api/v1/topology/%s/lag", s.UIPort, id), nil)
-	must(t, err)
+	testbed.Must(t, err)
 	answer, err := http.DefaultClient.Do(r)
-	must(t, err)
+	testbed.Must(t, err)
 	text, err := io.ReadAll(answer.Body)
-	must(t, err, answer.Body.Close(), json.Unmarshal(text, &lags))
+	testbed.Must(t, err, answer.Body.Close(), json.Unmarshal(text, &lags))
 	if strings.Contains(string(text), password) {
 		t.Errorf("the password is in %s", text)
 	}
@@ -81,12 +73,12 @@ func TestLagOfRealSpouts(t *testing.T) {
 	gustcluster.Need(t, 3)
 	dir := t.TempDir()
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: dir})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
 	stores := fmt.Sprintf("gust.ui.lag.stores: [%s/key.p12, %[1]s/trust.pem]", dir)
 	// The second topology gets no slot, so its offsets stand still.
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{"ui.disable.spout.lag.monitoring: false", stores}})
-	must(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	submit(t, s, broker.Jars, dir, []string{broker.Plain, broker.SASL, broker.TLS})
 
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

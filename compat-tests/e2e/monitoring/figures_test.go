@@ -111,16 +111,16 @@ func startFigures(t *testing.T, s *gustcluster.Site, name string, conf ...string
 	r := &figuresRun{t: t, site: s, name: name, out: t.TempDir()}
 	conf = append(conf, "topology.stats.sample.rate=1.0", "topology.builtin.metrics.bucket.size.secs=2",
 		"topology.enable.v2.metrics.tick=true", "topology.v2.metrics.tick.interval.seconds=2")
-	must(t, s.JavaSubmit(t.Context(), "org.gust.compat.Figures", append([]string{name, r.out}, conf...)...))
+	testbed.Must(t, s.JavaSubmit(t.Context(), "org.gust.compat.Figures", append([]string{name, r.out}, conf...)...))
 	var err error
 	r.id, err = s.TopologyID(t.Context(), name)
-	must(t, err)
+	testbed.Must(t, err)
 	return r
 }
 
 func (r *figuresRun) rest(route string) (page map[string]any) {
 	_, text := get(r.t, fmt.Sprintf("http://127.0.0.1:%d/api/v1/topology/%s%s", r.site.UIPort, r.id, route))
-	must(r.t, json.Unmarshal([]byte(text), &page))
+	testbed.Must(r.t, json.Unmarshal([]byte(text), &page))
 	return page
 }
 
@@ -175,7 +175,7 @@ func (r *figuresRun) await(what string, least figures) {
 func compareFigures(t *testing.T, storm, fast figures) {
 	t.Helper()
 	manual, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operate", "fast-path.md"))
-	must(t, err)
+	testbed.Must(t, err)
 	all := maps.Clone(storm)
 	maps.Copy(all, fast)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -201,14 +201,14 @@ func compareFigures(t *testing.T, storm, fast figures) {
 func TestTheFastPathKeepsStormsFigures(t *testing.T) {
 	more := []string{"gust.worker.cds.enabled: false", "executor.metrics.frequency.secs: 2"}
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 4, More: more})
-	must(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	for _, workers := range []string{"1", "2"} {
 		t.Run("workers="+workers, func(t *testing.T) {
 			var runs []*figuresRun
 			for _, fast := range []string{"false", "true"} {
 				r := startFigures(t, s, "fast-"+fast+workers, "topology.workers="+workers, "gust.worker.java.fast="+fast)
 				r.await("all workers to start", figures{"metric blocking receive-queue-capacity": 1, "metric bursty receive-queue-capacity": 1})
-				must(t, os.WriteFile(filepath.Join(r.out, "go"), nil, 0o600))
+				testbed.Must(t, os.WriteFile(filepath.Join(r.out, "go"), nil, 0o600))
 				runs = append(runs, r)
 			}
 			var results []figures
@@ -218,14 +218,14 @@ func TestTheFastPathKeepsStormsFigures(t *testing.T) {
 				results = append(results, r.read())
 			}
 			compareFigures(t, results[0], results[1])
-			must(t, s.KillTopology(t.Context(), runs[0].name), s.KillTopology(t.Context(), runs[1].name))
+			testbed.Must(t, s.KillTopology(t.Context(), runs[0].name), s.KillTopology(t.Context(), runs[1].name))
 		})
 	}
 }
 
 func TestAClassThatKryoLacksIsNamed(t *testing.T) {
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"gust.worker.cds.enabled: false"}})
-	must(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	startFigures(t, s, "lacking", "topology.workers=2", "compat.unregistered=true")
 	awaitFlow(t, s, "lacking", "the advice", func(f *flow) bool {
 		return slices.ContainsFunc(f.Problems, func(p monitor.Problem) bool {

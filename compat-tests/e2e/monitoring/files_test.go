@@ -32,19 +32,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	for _, err := range errs {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 func read(t *testing.T, name string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(docs, name))
-	must(t, err)
+	testbed.Must(t, err)
 	return text
 }
 
@@ -70,7 +61,7 @@ func alerts(t *testing.T) map[string]string {
 			Rules []struct{ Alert, Expr string }
 		}
 	}
-	must(t, yaml.Unmarshal(read(t, "alerts.yml"), &file))
+	testbed.Must(t, yaml.Unmarshal(read(t, "alerts.yml"), &file))
 	all := map[string]string{}
 	for _, group := range file.Groups {
 		for _, rule := range group.Rules {
@@ -167,6 +158,6 @@ func TestDashboards(t *testing.T) {
 	}
 	text, err := json.Marshal(map[string]any{"groups": []any{map[string]any{"name": "dashboards", "rules": rules}}})
 	file := filepath.Join(t.TempDir(), "queries.yml")
-	must(t, err, os.WriteFile(file, text, 0o600))
+	testbed.Must(t, err, os.WriteFile(file, text, 0o600))
 	promtool(t, "", "check", "rules", file)
 }

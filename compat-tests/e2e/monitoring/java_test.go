@@ -48,7 +48,7 @@ func awaitFlow(t *testing.T, s *gustcluster.Site, name, what string, holds func(
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	id, err := s.TopologyID(ctx, name)
-	must(t, err)
+	testbed.Must(t, err)
 	var text string
 	if err := testbed.Await(ctx, what, 500*time.Millisecond, func() (bool, error) {
 		var f flow
@@ -64,9 +64,9 @@ func TestJavaWorkersThatAil(t *testing.T) {
 	ctx := t.Context()
 	more := []string{gustcluster.StormWorkers, "gust.worker.cds.enabled: false"}
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 3, More: more})
-	must(t, s.Start(ctx), s.JavaSubmit(ctx, "org.gust.compat.Ailing", "ailing", t.TempDir(), "topology.workers=2", "topology.max.spout.pending=500"))
+	testbed.Must(t, s.Start(ctx), s.JavaSubmit(ctx, "org.gust.compat.Ailing", "ailing", t.TempDir(), "topology.workers=2", "topology.max.spout.pending=500"))
 	id, err := s.TopologyID(ctx, "ailing")
-	must(t, err)
+	testbed.Must(t, err)
 	await := func(what string, holds func(*flow) bool) {
 		t.Helper()
 		awaitFlow(t, s, "ailing", what, holds)
@@ -89,8 +89,8 @@ func TestJavaWorkersThatAil(t *testing.T) {
 	})
 
 	workers, err := s.WorkersOf(id)
-	must(t, err)
-	must(t, workers[0].Kill())
+	testbed.Must(t, err)
+	testbed.Must(t, workers[0].Kill())
 	await("a restart with its reason, and all executors back", func(f *flow) bool {
 		young := slices.ContainsFunc(f.Slots, func(s monitor.Slot) bool { return s.Uptime > 5 && s.Uptime < 60 })
 		return f.has("worker-restarting", "", "warning", strconv.Itoa(workers[0].Port), "1 restart ", "signal killed") && young && !f.has("worker-dead", "") &&
@@ -98,11 +98,11 @@ func TestJavaWorkersThatAil(t *testing.T) {
 	})
 
 	// One JVM ends before it has loaded a class, the other when its executors start. Neither ever tells statistics.
-	must(t, s.Resubmit(ctx, id, "stillborn", map[string]any{"topology.worker.childopts": "-XX:+NoSuchOption"}))
+	testbed.Must(t, s.Resubmit(ctx, id, "stillborn", map[string]any{"topology.worker.childopts": "-XX:+NoSuchOption"}))
 	awaitFlow(t, s, "stillborn", "deaths before any heartbeat", func(f *flow) bool {
 		return f.has("worker-restarting", "", "critical", "keeps restarting", "exited with code 1")
 	})
-	must(t, s.Resubmit(ctx, id, "crashing", map[string]any{"compat.crash": true}), s.KillTopology(ctx, "ailing"), s.KillTopology(ctx, "stillborn"))
+	testbed.Must(t, s.Resubmit(ctx, id, "crashing", map[string]any{"compat.crash": true}), s.KillTopology(ctx, "ailing"), s.KillTopology(ctx, "stillborn"))
 	awaitFlow(t, s, "crashing", "a crash loop with its error", func(f *flow) bool {
 		return f.has("worker-restarting", "", "critical", "keeps restarting", "exited with code") &&
 			slices.ContainsFunc(f.Problems, func(p monitor.Problem) bool { return strings.Contains(p.Why, "cannot start") })

@@ -37,7 +37,7 @@ func start(t *testing.T, dir string, ports map[string]int, args ...string) *test
 		args = append(args, "-c", fmt.Sprint(key, "=", port))
 	}
 	p, err := testbed.Start(testbed.Command{Name: args[0], Log: filepath.Join(t.TempDir(), "log"), Dir: dir, Argv: append([]string{gust}, args...)})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() {
 		if p.Stop(); t.Failed() {
 			t.Log(testbed.Tail(p.Log))
@@ -50,7 +50,7 @@ func start(t *testing.T, dir string, ports map[string]int, args ...string) *test
 func served(t *testing.T, p *testbed.Process, pattern string, n int) (urls []string) {
 	t.Helper()
 	poll().Until(t, "the address of metrics", func() bool {
-		must(t, p.Ended())
+		testbed.Must(t, p.Ended())
 		urls = nil
 		for _, found := range regexp.MustCompile(pattern+`(http://127\.0\.0\.1:\d+)`).FindAllStringSubmatch(p.Output(), -1) {
 			urls = append(urls, found[1])
@@ -63,11 +63,11 @@ func served(t *testing.T, p *testbed.Process, pattern string, n int) (urls []str
 func get(t *testing.T, url string) (int, string) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	answer, err := http.DefaultClient.Do(request)
-	must(t, err)
+	testbed.Must(t, err)
 	body, err := io.ReadAll(answer.Body)
-	must(t, err, answer.Body.Close())
+	testbed.Must(t, err, answer.Body.Close())
 	return answer.StatusCode, string(body)
 }
 
@@ -96,10 +96,10 @@ func TestTwoSites(t *testing.T) {
 	urls := served(t, dev, "gust ready.* metrics ", 2)
 	// A request that waits gives its DRPC function series of its own.
 	caller, err := net.Dial("tcp", strings.TrimPrefix(served(t, dev, "gust ready.* DRPC ", 2)[0], "http://"))
-	must(t, err)
+	testbed.Must(t, err)
 	defer func() { _ = caller.Close() }()
 	_, err = io.WriteString(caller, "GET /drpc/f HTTP/1.1\r\nHost: localhost\r\n\r\n")
-	must(t, err)
+	testbed.Must(t, err)
 	var text string
 	scraped := func(what string, holds func() bool) {
 		t.Helper()
@@ -158,7 +158,7 @@ func TestTwoSites(t *testing.T) {
 	})
 	before := value(text, executed)
 	last := before
-	must(t, syscall.Kill(pid, syscall.SIGKILL))
+	testbed.Must(t, syscall.Kill(pid, syscall.SIGKILL))
 	scraped("the next worker's tuples", func() bool {
 		now := value(text, executed)
 		if now < last {
@@ -210,7 +210,7 @@ func TestEachDaemonSaysWhatItLacks(t *testing.T) {
 	for _, key := range []string{"nimbus.thrift.port", "storm.zookeeper.port", "supervisor.thrift.port", "gust.federation.port", "ui.port", "logviewer.port"} {
 		ports[key] = testbed.Port(t)
 	}
-	must(t, sites.NewIdentity(dir, "eu"))
+	testbed.Must(t, sites.NewIdentity(dir, "eu"))
 	certificate, key := sites.Files(dir, "eu")
 	urls := map[string]string{}
 	daemon := func(name, daemon string, args ...string) *testbed.Process {
@@ -257,7 +257,7 @@ func TestEachDaemonSaysWhatItLacks(t *testing.T) {
 	filler := testbed.Fill(t, local)
 	says("disk full", "zookeeper", "nimbus", "supervisor", "gateway")
 	says(`"ready"`, "logviewer")
-	must(t, os.Remove(filler))
+	testbed.Must(t, os.Remove(filler))
 	zookeeper.Kill()
 	says("no cluster state", "nimbus", "supervisor", "gateway")
 }
@@ -273,7 +273,7 @@ func TestADaemonRunsWithoutItsDefaultPortOfMetrics(t *testing.T) {
 			"unshare", "--net", "sh", "-c", `ip address add 192.0.2.1/32 dev lo && exec "$@"`, "sh",
 			gust, "logviewer", "-c", "storm.log.dir=" + dir, "-c", "storm.local.dir=" + dir, "-c", "storm.local.hostname=localhost",
 		}, more...)})
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(p.Stop)
 		poll().Until(t, want, func() bool { return p.Ended() != nil || strings.Contains(p.Output(), want) })
 		if out := p.Output(); !strings.Contains(out, want) || strings.Contains(out, "metrics and health are not served") != (more == nil) {

@@ -71,7 +71,7 @@ type carbon struct {
 func listenAsCarbon(t *testing.T, port int) *carbon {
 	t.Helper()
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
-	must(t, err)
+	testbed.Must(t, err)
 	c := &carbon{values: map[string]string{}}
 	var reading sync.WaitGroup
 	t.Cleanup(func() { _ = l.Close(); reading.Wait() })
@@ -135,7 +135,7 @@ func TestReportersOfBothEngines(t *testing.T) {
 		),
 	}})
 	gust, err := testbed.Binary()
-	must(t, err, s.Start(ctx), os.Mkdir(filepath.Join(dir, "resources"), 0o755),
+	testbed.Must(t, err, s.Start(ctx), os.Mkdir(filepath.Join(dir, "resources"), 0o755),
 		os.WriteFile(filepath.Join(dir, "resources", "child.py"), []byte(reportedChild), 0o600),
 		os.WriteFile(filepath.Join(dir, "t.yaml"), []byte(reportedTopology), 0o600))
 	ids := map[string]string{}
@@ -146,7 +146,7 @@ func TestReportersOfBothEngines(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		ids[engine], err = s.TopologyID(ctx, engine)
-		must(t, err)
+		testbed.Must(t, err)
 	}
 
 	// docs/operate/monitoring.md lists the same differences.
@@ -174,7 +174,7 @@ func TestReportersOfBothEngines(t *testing.T) {
 		poll().Until(t, "the usage of the worker on "+engine+" and its three children", func() bool {
 			var usages monitor.Usages
 			_, text := get(t, fmt.Sprintf("http://127.0.0.1:%d/api/v1/topology/%s/usage", s.UIPort, id))
-			must(t, json.Unmarshal([]byte(text), &usages))
+			testbed.Must(t, json.Unmarshal([]byte(text), &usages))
 			return len(usages.Workers) == 1 && usages.Workers[0].Processes >= 4 && usages.Workers[0].CPU > 0 && usages.Workers[0].Memory > 20<<20
 		})
 	}

@@ -25,14 +25,14 @@ func TestAJavaWorkerGetsOnlyTheMembersThatServe(t *testing.T) {
 	zktest.Need(t)
 	gustcluster.Need(t, testbed.JVMBudget)
 	ensemble, err := zktest.StartEnsemble(t.Context(), t.TempDir())
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(ensemble.Stop)
 	site := gustcluster.Prepare(t, gustcluster.Options{
 		Dir: t.TempDir(), Ensemble: ensemble, Supervisors: map[string]string{gustcluster.Supervisor: "localhost"}, Slots: 1,
 		More: []string{"gust.worker.twin.enabled: true"},
 	})
-	t.Cleanup(func() { check(t, site.Stop()) })
-	check(t, site.Start(t.Context()))
+	t.Cleanup(func() { testbed.Must(t, site.Stop()) })
+	testbed.Must(t, site.Start(t.Context()))
 	r := &rig{Site: site, t: t, out: filepath.Join(site.Dir, "out"), supervisor: gustcluster.Supervisor}
 	lose := func(member int) {
 		ensemble.Kill(member)
@@ -50,14 +50,14 @@ func TestAJavaWorkerGetsOnlyTheMembersThatServe(t *testing.T) {
 	_, err = harness.Submit(t.Context(), site.Dir, harness.Submission{
 		Main: "org.gust.compat.Bench", Args: []string{"bench", r.out, "topology.workers=1"},
 	})
-	check(t, err)
+	testbed.Must(t, err)
 	worker := r.worker()
 	r.expectServers(servers[1], servers[2])
 
 	twin := r.twinOf(worker)
-	check(t, ensemble.Start(t.Context()))
+	testbed.Must(t, ensemble.Start(t.Context()))
 	lose(1)
-	check(t, syscall.Kill(worker, syscall.SIGKILL))
+	testbed.Must(t, syscall.Kill(worker, syscall.SIGKILL))
 	if next := r.workerOtherThan(worker); next != twin {
 		t.Fatalf("process %d acks, not the standby JVM %d", next, twin)
 	}
@@ -68,12 +68,12 @@ func TestAJavaWorkerGetsOnlyTheMembersThatServe(t *testing.T) {
 func (r *rig) expectServers(want ...string) {
 	r.t.Helper()
 	logs, err := filepath.Glob(filepath.Join(r.Dir, "logs", "*", "workers-artifacts", "*", "*", "worker.log"))
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	if len(logs) != 1 {
 		r.t.Fatalf("got the logs %v, want one", logs)
 	}
 	text, err := os.ReadFile(logs[0])
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	got := ""
 	for _, match := range regexp.MustCompile(`connectString=([^/ ]+)`).FindAllSubmatch(text, -1) {
 		got = string(match[1])

@@ -38,24 +38,24 @@ type rig struct {
 func TestStandbyJVM(t *testing.T) {
 	gust := gustcluster.NewDev(t, "gust.worker.twin.enabled: true")
 	t.Cleanup(func() {
-		check(t, gust.Stop())
+		testbed.Must(t, gust.Stop())
 		left, err := gust.JavaWorkers()
-		check(t, err)
+		testbed.Must(t, err)
 		if len(left) > 0 {
 			t.Errorf("processes %v are left", left)
 		}
 	})
-	check(t, gust.Start(t.Context()))
+	testbed.Must(t, gust.Start(t.Context()))
 	r := &rig{Site: gust, t: t, out: filepath.Join(gust.Dir, "out"), supervisor: gustcluster.Dev}
 	_, err := harness.Submit(t.Context(), gust.Dir, harness.Submission{
 		Main: "org.gust.compat.Bench", Args: []string{"bench", r.out, "topology.workers=1"},
 	})
-	check(t, err)
+	testbed.Must(t, err)
 
 	worker := r.worker()
 	for range 2 {
 		twin := r.twinOf(worker)
-		check(t, syscall.Kill(worker, syscall.SIGKILL))
+		testbed.Must(t, syscall.Kill(worker, syscall.SIGKILL))
 		if next := r.workerOtherThan(worker); next != twin {
 			t.Fatalf("process %d acks, not the twin %d", next, twin)
 		}
@@ -64,9 +64,9 @@ func TestStandbyJVM(t *testing.T) {
 
 	// A gust that is killed leaves the worker alone, and its twin ends with it.
 	twin := r.twinOf(worker)
-	check(t, gust.Kill(gustcluster.Dev))
+	testbed.Must(t, gust.Kill(gustcluster.Dev))
 	r.await("the twin's end", func() (bool, error) { return !alive(twin), nil })
-	check(t, gust.StartDaemon(t.Context(), gustcluster.Dev))
+	testbed.Must(t, gust.StartDaemon(t.Context(), gustcluster.Dev))
 	if again := r.twinOf(worker); again == twin {
 		t.Errorf("twin %d is there again", twin)
 	}
@@ -112,15 +112,15 @@ func (r *rig) twinOf(worker int) (twin int) {
 func (r *rig) acks() map[int]int {
 	r.t.Helper()
 	files, err := filepath.Glob(filepath.Join(r.out, "bench", "*.tsv"))
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	count := map[int]int{}
 	for _, file := range files {
 		_, name, _ := strings.Cut(filepath.Base(file), ".")
 		name, _, _ = strings.Cut(name, "-")
 		pid, err := strconv.Atoi(name)
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		text, err := os.ReadFile(file)
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		count[pid] += bytes.Count(text, []byte("acked"))
 	}
 	return count
@@ -141,7 +141,7 @@ func (r *rig) standsBy(pid int) bool {
 	_, id, _ := strings.Cut(string(args), "-Dworker.id=")
 	id, _, _ = strings.Cut(id, "\x00")
 	text, err := os.ReadFile(filepath.Join(r.Dir, r.supervisor+".out"))
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	for line := range strings.Lines(string(text)) {
 		if strings.Contains(line, "warm standby JVM is ready") && strings.Contains(line, id) {
 			return true
@@ -153,11 +153,4 @@ func (r *rig) standsBy(pid int) bool {
 func alive(pid int) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err == nil && !bytes.Contains(text, []byte(") Z "))
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -21,13 +21,6 @@ import (
 
 const chart = "../../../packaging/helm/gust"
 
-func check(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func helmProgram(t *testing.T) string {
 	t.Helper()
 	testbed.Input(chart)
@@ -38,7 +31,7 @@ func helmProgram(t *testing.T) string {
 func helm(t *testing.T, values string, args ...string) (string, error) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "values.yaml")
-	check(t, os.WriteFile(file, []byte(values), 0o600))
+	testbed.Must(t, os.WriteFile(file, []byte(values), 0o600))
 	cmd := exec.CommandContext(t.Context(), helmProgram(t), append(args, chart, "--values", file)...)
 	cmd.Env = append(cmd.Environ(), "KUBECONFIG="+os.DevNull)
 	out, err := cmd.CombinedOutput()
@@ -91,7 +84,7 @@ func render(t *testing.T, values string) map[string]object {
 		if errors.Is(err, io.EOF) {
 			return objects
 		}
-		check(t, err)
+		testbed.Must(t, err)
 		objects[o.Kind+"/"+o.Metadata.Name] = o
 	}
 }
@@ -122,7 +115,7 @@ func TestTheChartsConfSuitsGust(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "storm.yaml")
 	conf := render(t, "config: {topology.max.spout.pending: 10000000}")["ConfigMap/gust"].Data["storm.yaml"]
-	check(t, os.WriteFile(file, []byte(conf), 0o600))
+	testbed.Must(t, os.WriteFile(file, []byte(conf), 0o600))
 	out, err := exec.CommandContext(t.Context(), testbed.Gust(t), "doctor", file, "--offline", "--daemons", "none").CombinedOutput()
 	if err != nil || !strings.Contains(conf, "pending: 10000000\n") {
 		t.Errorf("%v: %s\n%s", err, out, conf)

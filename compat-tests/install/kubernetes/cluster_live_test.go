@@ -39,16 +39,16 @@ func newCluster(t *testing.T) *cluster {
 	testbed.NeedPart(t, "build/dist", "make test-dist")
 	helmProgram(t)
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	testbed.Input(filepath.Join(root, "scripts/kubernetes"))
 	testbed.Input(filepath.Join(root, "internal/testbed/kubetest/testdata"))
 	c := &cluster{t: t}
 	c.Cluster, err = kubetest.Start(t.Context(), t.TempDir(), testbed.Gust(t), testbed.Need(t, harness.Jar))
-	check(t, err)
-	t.Cleanup(func() { check(t, c.Stop(t.Context())) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, c.Stop(t.Context())) })
 	c.reports, err = c.Listen(t.Context())
-	check(t, err)
-	t.Cleanup(func() { check(t, c.reports.Close()) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, c.reports.Close()) })
 	return c
 }
 
@@ -72,7 +72,7 @@ func (c *cluster) run(script string) string {
 // watchCopies fails the test if one of these Nimbuses gives up a copy of a state.
 func (c *cluster) watchCopies(pods ...string) {
 	breaches := c.WatchReplicaSafety(c.t.Context(), pods...)
-	c.t.Cleanup(func() { check(c.t, breaches()) })
+	c.t.Cleanup(func() { testbed.Must(c.t, breaches()) })
 }
 
 // expectUnharmed expects that topologies go on with their whole state. gust is the command that runs gust in some pod.

@@ -59,7 +59,7 @@ func TestARenderedChartFitsARestrictedNamespaceAndOutlivesEachNode(t *testing.T)
 func TestAReleaseOfTheOldChartMovesToAnEnsemble(t *testing.T) {
 	c := newCluster(t)
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	c.run(filepath.Join(root, "scripts/released") + " --source old 0.4.0")
 	const options = " --values values.yaml --wait --timeout 7m"
 	topologies := []string{kubetest.Jar, kubetest.IDs}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kubetest"
 )
 
@@ -67,7 +68,7 @@ type page struct {
 func readPage(t *testing.T) *page {
 	t.Helper()
 	text, err := os.ReadFile("../../../docs/operate/kubernetes.md")
-	check(t, err)
+	testbed.Must(t, err)
 	p := &page{t: t}
 	for _, block := range regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllStringSubmatch(string(text), -1) {
 		p.blocks = append(p.blocks, block[1])

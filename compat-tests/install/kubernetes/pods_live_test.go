@@ -72,9 +72,9 @@ func newPods(t *testing.T, names ...string) *pods {
 	for name, address := range p.network.Hosts {
 		hosts += fmt.Sprintf("%s gust-%s.%s gust-%[2]s\n", address, name, podDomain)
 	}
-	check(t, os.WriteFile(filepath.Join(p.dir, "hosts"), []byte(hosts), 0o644), os.Mkdir(filepath.Join(p.dir, "bin"), 0o755))
+	testbed.Must(t, os.WriteFile(filepath.Join(p.dir, "hosts"), []byte(hosts), 0o644), os.Mkdir(filepath.Join(p.dir, "bin"), 0o755))
 	for link, target := range map[string]string{"bin/gust": testbed.Gust(t), "bin/storm": "gust", "home": home} {
-		check(t, os.Symlink(target, filepath.Join(p.dir, link)))
+		testbed.Must(t, os.Symlink(target, filepath.Join(p.dir, link)))
 	}
 	p.run(names[0], "cd "+p.dir+"\n"+fakeKubectl+secretCommands(t)+"gust site init eu --dir secrets/site")
 	return p
@@ -84,7 +84,7 @@ func newPods(t *testing.T, names ...string) *pods {
 func secretCommands(t *testing.T) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/operate/kubernetes.md")
-	check(t, err)
+	testbed.Must(t, err)
 	return string(regexp.MustCompile("(?s)```sh\n([^`]*gust secure init[^`]*)```").FindSubmatch(page)[1])
 }
 
@@ -95,7 +95,7 @@ func (p *pods) stop() {
 			p.t.Logf("%s:\n%s", name, testbed.Tail(p.path(name, "out")))
 		}
 	}
-	check(p.t, testbed.Sweep(p.dir))
+	testbed.Must(p.t, testbed.Sweep(p.dir))
 }
 
 func (p *pods) path(pod, name string) string { return filepath.Join(p.dir, pod, name) }
@@ -145,14 +145,14 @@ func (p *pods) configure(pod string) (string, error) {
 	p.t.Helper()
 	daemon, _, _ := strings.Cut(pod, "-")
 	for _, mount := range []string{"chart", "conf", "data", "logs", "tmp"} {
-		check(p.t, os.MkdirAll(p.path(pod, mount), 0o755))
+		testbed.Must(p.t, os.MkdirAll(p.path(pod, mount), 0o755))
 	}
 	for name, text := range p.objects["ConfigMap/gust"].Data {
-		check(p.t, os.WriteFile(p.path(pod, "chart/"+name), []byte(p.inPod(pod, text)), 0o644))
+		testbed.Must(p.t, os.WriteFile(p.path(pod, "chart/"+name), []byte(p.inPod(pod, text)), 0o644))
 	}
 	secure := p.path(pod, "secure")
-	check(p.t, os.Symlink(filepath.Join(p.dir, "secrets", p.objects["StatefulSet/gust-"+daemon].secrets()[0]), secure))
-	defer func() { check(p.t, os.Remove(secure)) }() // Only the init container mounts it.
+	testbed.Must(p.t, os.Symlink(filepath.Join(p.dir, "secrets", p.objects["StatefulSet/gust-"+daemon].secrets()[0]), secure))
+	defer func() { testbed.Must(p.t, os.Remove(secure)) }() // Only the init container mounts it.
 	return p.try(pod, p.inPod(pod, "sh /chart/configure.sh "+daemon))
 }
 
@@ -164,7 +164,7 @@ func (p *pods) start(pod string) {
 	daemon, _, _ := strings.Cut(pod, "-")
 	command := strings.Join(p.objects["StatefulSet/gust-"+daemon].Spec.Template.Spec.Containers[0].Command, " ")
 	process, err := testbed.Start(testbed.Command{Name: pod, Log: p.path(pod, "out"), Dir: p.path(pod, "data"), Argv: p.argv(pod, p.inPod(pod, "exec "+command))})
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	p.running[pod] = process
 }
 
@@ -172,7 +172,7 @@ func (p *pods) start(pod string) {
 func (p *pods) conf(pod string) config.Conf {
 	p.t.Helper()
 	conf, _, err := config.Load(config.Options{ConfDir: p.path(pod, "conf"), Files: []string{p.path(pod, "conf/storm-cluster-auth.yaml")}})
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	return conf
 }
 
@@ -181,7 +181,7 @@ func (p *pods) connect(cfg clusterstate.Config) *clusterstate.State {
 	cfg.Servers = []string{p.network.Hosts["zookeeper-0"] + ":2181"}
 	cfg.TLS.VerifyHost = false
 	state, err := clusterstate.Connect(p.t.Context(), cfg, zap.NewNop())
-	check(p.t, err)
+	testbed.Must(p.t, err)
 	p.t.Cleanup(state.Close)
 	return state
 }
@@ -212,7 +212,7 @@ func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
 	names := append(slices.Clone(zookeepers), "nimbus-0", "gateway-0", "supervisor-0", "supervisor-1")
 	p := newPods(t, append(slices.Clone(names), "zookeeper-2")...) // The name of a member that is down resolves.
 	if len(zookeepers) > 1 {
-		check(t, os.Symlink(testbed.NeedPart(t, "build/apache-zookeeper", "make zookeeper"), filepath.Join(p.dir, "apache-zookeeper")))
+		testbed.Must(t, os.Symlink(testbed.NeedPart(t, "build/apache-zookeeper", "make zookeeper"), filepath.Join(p.dir, "apache-zookeeper")))
 	}
 	p.objects = render(t, podValues+"supervisorSecret: gust-supervisor\n"+values)
 	for _, name := range names {
@@ -225,7 +225,7 @@ func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
 			/tmp/words.jar io.github.guststream.demo.WordCount words /tmp/words`))
 	p.await("gust topology words --json", `"acked": [1-9]`)
 	confs, err := filepath.Glob(p.path("supervisor-*", "data/supervisor/stormdist/words-*"))
-	check(t, err)
+	testbed.Must(t, err)
 	if len(confs) == 0 {
 		t.Fatal("no supervisor has the topology")
 	}
@@ -233,7 +233,7 @@ func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
 	other := map[string]string{"supervisor-0": "supervisor-1", "supervisor-1": "supervisor-0"}[pod]
 
 	mine := p.path(pod, "tmp/mine.yaml")
-	check(t, os.WriteFile(mine, []byte("name: mine\nspouts: [{id: one, command: cat, fields: [n]}]"), 0o600))
+	testbed.Must(t, os.WriteFile(mine, []byte("name: mine\nspouts: [{id: one, command: cat, fields: [n]}]"), 0o600))
 	t.Run("commands", func(t *testing.T) {
 		for _, command := range []string{
 			"gust site invite", "gust site grant us run", "gust site accept us 0", "gust site rm us", "gust drain gust-" + other + "." + podDomain,
@@ -258,7 +258,7 @@ func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
 	p.await("gust events", "drained")
 	for _, name := range []string{pod, other} {
 		log, err := os.ReadFile(p.path(name, "out"))
-		check(t, err)
+		testbed.Must(t, err)
 		for _, line := range regexp.MustCompile(`(?m)^.*(not authenticated|not authorized|does not have).*$`).FindAll(log, 5) {
 			t.Errorf("%s lacks a right: %s", name, line)
 		}
@@ -270,7 +270,7 @@ func (p *pods) writeZnodes(t *testing.T, pod, id string) {
 	ctx := t.Context()
 	nodes := p.connect(clusterstate.ConfigFor(p.conf(pod), config.SupervisorChildopts)).Nodes()
 	claims, err := p.connect(clusterstate.ConfigFrom(p.conf(operator))).Nodes().Children(ctx, "/gust-claims")
-	check(t, err)
+	testbed.Must(t, err)
 	closed := []string{"/storms/" + id, "/assignments/" + id, "/gust-peers", "/gust-site", "/gust-copies/key"}
 	for _, name := range claims {
 		closed = append(closed, "/gust-claims/"+name)
@@ -299,23 +299,23 @@ func (p *pods) killWithToken(t *testing.T, pod, files string) {
 	t.Helper()
 	ctx := t.Context()
 	own, err := localstate.ReadConf(files)
-	check(t, err)
+	testbed.Must(t, err)
 	if login := p.conf("nimbus-0").String(config.StormZookeeperAuthPayload, ""); strings.Contains(fmt.Sprint(own, p.conf(pod)), login) {
 		t.Error("the pod has the daemons' ZooKeeper login")
 	}
 	machine, _, err := config.Load(config.Options{ConfDir: p.path(pod, "conf")})
-	check(t, err)
+	testbed.Must(t, err)
 	credentials, err := p.connect(clusterstate.ConfigForWorker(machine, own)).Credentials(ctx, filepath.Base(files))
-	check(t, err)
+	testbed.Must(t, err)
 	var tokens workertoken.Holder
-	check(t, tokens.Set(ctx, credentials.GetCreds()))
+	testbed.Must(t, tokens.Set(ctx, credentials.GetCreds()))
 	way := thriftauth.WorkerClient(machine, thriftauth.Nimbus).WithToken(tokens.Login(workertoken.Nimbus)).Leader(leader.Config{})
 	conn, err := rpc.Dial(ctx, p.network.Hosts["nimbus-0"]+":6667", way.RPC)
-	check(t, err)
-	defer func() { check(t, conn.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, conn.Close()) }()
 	nimbus := storm.NewNimbusClient(conn)
 	_, err = nimbus.GetLeader(ctx) // The login works.
-	check(t, err)
+	testbed.Must(t, err)
 	if _, refused := errors.AsType[*storm.AuthorizationException](nimbus.KillTopology(ctx, "words")); !refused {
 		t.Error("the token has killed the topology")
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/machines"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -30,12 +31,12 @@ func (p *pods) pose(t *testing.T, pod, other string) {
 	t.Helper()
 	ctx := t.Context()
 	secret, err := os.ReadFile(p.path(pod, "data/supervisor/isupervisor/secret"))
-	check(t, err)
+	testbed.Must(t, err)
 	state := p.connect(clusterstate.ConfigFor(p.conf(pod), config.SupervisorChildopts))
 	defer state.Close()
-	check(t, state.LogInToHome(ctx, string(secret)))
+	testbed.Must(t, state.LogInToHome(ctx, string(secret)))
 	infos, err := state.Supervisors(ctx)
-	check(t, err)
+	testbed.Must(t, err)
 	ids := map[string]string{}
 	for id, info := range infos {
 		ids[strings.TrimSuffix(info.Hostname, "."+podDomain)] = id
@@ -44,12 +45,12 @@ func (p *pods) pose(t *testing.T, pod, other string) {
 	refuseHome(t, state.Nodes(), victim)
 
 	way, err := thriftauth.NewClient(p.conf(pod), thriftauth.Nimbus)
-	check(t, err)
+	testbed.Must(t, err)
 	conn, err := rpc.Dial(ctx, p.network.Hosts["nimbus-0"]+":6667", way.Leader(leader.Config{}).RPC)
-	check(t, err)
-	defer func() { check(t, conn.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, conn.Close()) }()
 	nimbus := storm.NewNimbusClient(conn)
-	check(t, monitor.Symptoms{Supervisor: ids["gust-"+pod], Secret: string(secret)}.Report(ctx, nimbus))
+	testbed.Must(t, monitor.Symptoms{Supervisor: ids["gust-"+pod], Secret: string(secret)}.Report(ctx, nimbus))
 	for _, shown := range []string{string(secret), ""} {
 		stalled := monitor.Symptoms{Supervisor: victim, Secret: shown, Disk: monitor.DiskSymptoms{StalledMillis: 60_000}}
 		if err := stalled.Report(ctx, nimbus); !strings.Contains(fmt.Sprint(err), "without its secret") {
@@ -60,10 +61,10 @@ func (p *pods) pose(t *testing.T, pod, other string) {
 	// The copy of the entry is open to all supervisors. A new supervisor makes Nimbus read all entries, and shows that it has done so.
 	clusterstate.SetLeaving(infos[victim])
 	forged, err := clusterstate.Gzip.Encode(ctx, infos[victim])
-	check(t, err)
-	check(t, state.Nodes().Set(ctx, "/supervisors/"+victim, forged), state.SetSupervisor(ctx, "new", &storm.SupervisorInfo{Hostname: "new"}))
+	testbed.Must(t, err)
+	testbed.Must(t, state.Nodes().Set(ctx, "/supervisors/"+victim, forged), state.SetSupervisor(ctx, "new", &storm.SupervisorInfo{Hostname: "new"}))
 	p.await("gust top --json", `"supervisors": 3`)
-	check(t, state.Nodes().Set(ctx, "/supervisors/"+victim, forged))
+	testbed.Must(t, state.Nodes().Set(ctx, "/supervisors/"+victim, forged))
 	standing, err := machines.StandingCall().Ask(ctx, nimbus, machines.StandingRequest{Supervisor: victim, Leaving: true})
 	if err != nil || standing.Handover != nil {
 		t.Errorf("Nimbus empties the other supervisor: %+v, %v", standing.Handover, err)

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // renderJSON returns the chart's objects by "Kind/name", as compact JSON with sorted keys.
@@ -30,9 +32,9 @@ func renderJSON(t *testing.T, values string) map[string]string {
 		}
 		var o object
 		var whole any
-		check(t, err, node.Decode(&o), node.Decode(&whole))
+		testbed.Must(t, err, node.Decode(&o), node.Decode(&whole))
 		encoded, err := json.Marshal(whole)
-		check(t, err)
+		testbed.Must(t, err)
 		objects[o.Kind+"/"+o.Metadata.Name] = string(encoded)
 	}
 }

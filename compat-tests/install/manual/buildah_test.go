@@ -28,8 +28,8 @@ func TestImageBuiltByBuildah(t *testing.T) {
 		}, args)...)
 	}
 	root, err := testbed.Root()
-	check(t, err)
-	check(t, os.CopyFS(source+"/packaging", os.DirFS(filepath.Join(root, "packaging"))))
+	testbed.Must(t, err)
+	testbed.Must(t, os.CopyFS(source+"/packaging", os.DirFS(filepath.Join(root, "packaging"))))
 	outside(t, "install", "-D", "-t", source+"/dist", l.distFile("gust-storm_*_"+runtime.GOARCH+".tar.gz"))
 
 	buildah(nil, "from", "--name", "base", "scratch")

@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -33,7 +35,7 @@ func TestImageByTheComposeFile(t *testing.T) {
 			ShmSize                 string `yaml:"shm_size"`
 		}
 	}
-	check(t, yaml.Unmarshal(checkout(t, "packaging/container/compose.yaml"), &compose))
+	testbed.Must(t, yaml.Unmarshal(checkout(t, "packaging/container/compose.yaml"), &compose))
 	services, containers := map[string]container{}, map[string]running{}
 	for name, s := range compose.Services {
 		c := container{host: s.Hostname, readOnly: s.ReadOnly, shm: strings.TrimSuffix(s.ShmSize, "b"), command: s.Command}
@@ -77,7 +79,7 @@ func TestImageByTheComposeFile(t *testing.T) {
 func TestImageAsAHelmChartRunsIt(t *testing.T) {
 	im := newLab(t, "zk", "nimbus-0", "supervisor-0", "job").buildImage()
 	conf, _ := im.volume("/conf", 0o755)
-	check(t, os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte("storm.zookeeper.servers: [zk]\nnimbus.seeds: [nimbus-0]\nnimbus.childopts: -Xmx1g\n"+
+	testbed.Must(t, os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte("storm.zookeeper.servers: [zk]\nnimbus.seeds: [nimbus-0]\nnimbus.childopts: -Xmx1g\n"+
 		"topology.state.provider: io.github.guststream.state.KeyValueStateProvider\n"), 0o644))
 	pod := func(host string, command ...string) running {
 		c := container{host: host, user: strconv.Itoa(nameless), readOnly: true, direct: true, command: command, mounts: []string{conf + ":/conf:ro", im.jar + ":/app.jar:ro"}}
@@ -105,7 +107,7 @@ func TestImageEntryPoint(t *testing.T) {
 	localDir := []string{"storm", "localconfvalue", "storm.local.dir"}
 	empty, _ := im.volume("/conf", 0o755)
 	own := filepath.Join(t.TempDir(), "storm.yaml")
-	check(t, os.WriteFile(own, []byte("storm.local.dir: /mine\n"), 0o644))
+	testbed.Must(t, os.WriteFile(own, []byte("storm.local.dir: /mine\n"), 0o644))
 	for name, c := range map[string]struct {
 		container
 		status int

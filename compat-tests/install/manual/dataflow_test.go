@@ -39,11 +39,11 @@ type workspace struct {
 func newWorkspace(t *testing.T, create string, pages ...string) *workspace {
 	t.Helper()
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	binary := testbed.Gust(t)
 	bin := t.TempDir()
-	check(t, os.Symlink(binary, filepath.Join(bin, "gust")))
-	check(t, os.Symlink(binary, filepath.Join(bin, "storm")))
+	testbed.Must(t, os.Symlink(binary, filepath.Join(bin, "gust")))
+	testbed.Must(t, os.Symlink(binary, filepath.Join(bin, "storm")))
 	w := &workspace{t: t, dir: t.TempDir(), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "GUST_SOURCE=" + root, "GOFLAGS=-trimpath"}}
 	w.run(create)
 	w.dir = filepath.Join(w.dir, "views")
@@ -57,8 +57,8 @@ func newWorkspace(t *testing.T, create string, pages ...string) *workspace {
 
 func (w *workspace) write(name, text string) {
 	w.t.Helper()
-	check(w.t, os.MkdirAll(filepath.Dir(filepath.Join(w.dir, name)), 0o755))
-	check(w.t, os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o600))
+	testbed.Must(w.t, os.MkdirAll(filepath.Dir(filepath.Join(w.dir, name)), 0o755))
+	testbed.Must(w.t, os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o600))
 }
 
 func (w *workspace) run(commands string) string {
@@ -88,12 +88,12 @@ func (w *workspace) await(pattern string, ask func() string) (last string) {
 func (w *workspace) get(port int, path string) string {
 	w.t.Helper()
 	request, err := http.NewRequestWithContext(w.t.Context(), http.MethodGet, fmt.Sprintf("http://localhost:%d/%s", port, path), http.NoBody)
-	check(w.t, err)
+	testbed.Must(w.t, err)
 	answer, err := http.DefaultClient.Do(request)
-	check(w.t, err)
+	testbed.Must(w.t, err)
 	defer func() { _ = answer.Body.Close() }()
 	text, err := io.ReadAll(answer.Body)
-	check(w.t, err)
+	testbed.Must(w.t, err)
 	return string(text)
 }
 
@@ -114,19 +114,19 @@ func TestDataflowTutorial(t *testing.T) {
 
 	ctx := t.Context()
 	broker, err := kafkatest.Start(ctx, kafkatest.Options{Dir: t.TempDir()})
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"executor.metrics.frequency.secs: 1"}})
-	check(t, s.Start(ctx))
+	testbed.Must(t, s.Start(ctx))
 	w.env = append(w.env, "BROKERS="+broker.Plain, "STORM_CONF_DIR="+filepath.Join(s.Dir, "conf"))
 	p.leaveOut("kafka-topics.sh", "the test's client creates the topics")
 	for _, topic := range []string{"ads", "counts", "late"} {
-		check(t, broker.CreateTopic(ctx, topic, 1))
+		testbed.Must(t, broker.CreateTopic(ctx, topic, 1))
 	}
 	topic := func(name string) func() string {
 		return func() (values string) {
 			records, err := broker.ReadCommitted(ctx, name)
-			check(t, err)
+			testbed.Must(t, err)
 			for _, r := range records {
 				values += string(r.Value) + "\n"
 			}
@@ -135,7 +135,7 @@ func TestDataflowTutorial(t *testing.T) {
 	}
 
 	w.run(p.take("gust submit"))
-	check(t, broker.Produce(ctx, "ads", 0, regexp.MustCompile(`(?m)^\{.*`).FindAllString(p.take("kafka-console-producer.sh"), -1)...))
+	testbed.Must(t, broker.Produce(ctx, "ads", 0, regexp.MustCompile(`(?m)^\{.*`).FindAllString(p.take("kafka-console-producer.sh"), -1)...))
 	w.await(`^.*12:00:10Z","value":2}\n$`, topic("counts"))
 	show := p.take("gust topology")
 	t.Log(w.await(`(?s)dataflow: running, checkpoint \d+ committed.*held by ads-0 of ads.*ads-0 [^\n]* 0 +holds event time back`, func() string { return w.run(show) }))
@@ -145,7 +145,7 @@ func TestDataflowTutorial(t *testing.T) {
 	w.write("stream/main.go", strings.Replace(program, "\tprogram.Main", added+"\tprogram.Main", 1))
 	w.run(p.take("storm kill"))
 	const view = `{"time":"2026-01-01T12:00:%02dZ","type":"view","campaign":"shoes"}`
-	check(t, broker.Produce(ctx, "ads", 0, fmt.Sprintf(view, 5), fmt.Sprintf(view, 14), fmt.Sprintf(view, 22)))
+	testbed.Must(t, broker.Produce(ctx, "ads", 0, fmt.Sprintf(view, 5), fmt.Sprintf(view, 14), fmt.Sprintf(view, 22)))
 	w.await(`^.*12:00:10Z","value":2}\n.*12:00:20Z","value":2}\n$`, topic("counts"))
 	w.await(`^.*12:00:05Z.*\n$`, topic("late"))
 	w.await(`gust_dataflow_late_records_total{component="ads",topology="views"} 1\n`, func() string { return w.get(s.MetricsPort, "metrics") })
@@ -156,7 +156,7 @@ func (w *workspace) expectDataflowShown(s *gustcluster.Site) {
 	t := w.t
 	t.Helper()
 	var f monitor.Flow
-	check(t, json.Unmarshal([]byte(w.await(`(?s)"reporting": 4,.*"reporting": 32,`, func() string { return w.run("gust topology views --json") })), &f))
+	testbed.Must(t, json.Unmarshal([]byte(w.await(`(?s)"reporting": 4,.*"reporting": 32,`, func() string { return w.run("gust topology views --json") })), &f))
 	if f.Workers != 2 || slices.ContainsFunc(f.Problems, func(p monitor.Problem) bool { return p.Severity != monitor.Notice }) {
 		t.Errorf("%d workers, and the problems %+v", f.Workers, f.Problems)
 	}

@@ -63,7 +63,7 @@ func newLabWithoutJava(t *testing.T, names ...string) *lab {
 	for name, address := range l.network.Hosts {
 		hosts += address + " " + name + "\n"
 	}
-	check(t, os.WriteFile(l.hostsFile, []byte(hosts), 0o644))
+	testbed.Must(t, os.WriteFile(l.hostsFile, []byte(hosts), 0o644))
 	return l
 }
 
@@ -97,7 +97,7 @@ func (l *lab) startEnsemble() {
 		places[i] = zktest.Place{Host: l.network.Hosts[name], Under: l.network.Under()[name]}
 	}
 	ensemble, err := zktest.StartEnsembleAt(l.t.Context(), l.t.TempDir(), places, [3]int{2181, 2888, 3888})
-	check(l.t, err)
+	testbed.Must(l.t, err)
 	l.t.Cleanup(ensemble.Stop)
 }
 
@@ -123,7 +123,7 @@ func (l *lab) start(s system) running {
 		[]string{"unshare", "--mount", "--uts", "--ipc", "--cgroup", "--pid", "--kill-child", "testdata/enter-root", s.dir, s.name, s.lower, s.shm, s.mode},
 		s.mounts, []string{l.hostsFile + ":/etc/hosts:ro", "--"}, s.argv,
 	)})
-	check(l.t, err)
+	testbed.Must(l.t, err)
 	r := running{p, l.t}
 	l.t.Cleanup(func() {
 		r.signal(syscall.SIGKILL)
@@ -186,7 +186,7 @@ func (l *lab) boot(name string, mounts ...string) *host {
 	u.write("app.jar", read(t, l.jar))
 	for _, pattern := range []string{"SHA256SUMS", "gust_*_" + runtime.GOARCH + ".deb", "gust-*.rpm", "gust-storm_*_" + runtime.GOARCH + ".tar.gz", "*.whl"} {
 		file := filepath.Base(l.distFile(pattern))
-		check(t, os.Symlink("/mnt/dist/"+file, u.path(file)))
+		testbed.Must(t, os.Symlink("/mnt/dist/"+file, u.path(file)))
 	}
 	r := l.start(system{
 		name: name, dir: t.TempDir(), lower: l.debian, shm: "1g", mode: "rw",
@@ -195,7 +195,7 @@ func (l *lab) boot(name string, mounts ...string) *host {
 		argv:   []string{"env", "-i", "container=test", "PATH=/usr/sbin:/usr/bin", "sh", "-ec", bootScript},
 	})
 	u.await(name+" to boot", func() bool {
-		check(t, r.Ended())
+		testbed.Must(t, r.Ended())
 		_, err := os.Stat(fmt.Sprintf("/proc/%d/root/run/systemd/seats/seat0", r.first()))
 		return err == nil && slices.Equal(testbed.Argv(r.first()), []string{"/lib/systemd/systemd"})
 	})
@@ -225,18 +225,18 @@ func newCgroup(t *testing.T) string {
 	mount, _, _ := strings.Cut(outside(t, "findmnt", "--noheadings", "--types", "cgroup2", "--output", "TARGET"), "\n")
 	own := regexp.MustCompile(`(?m)^0::(.*)$`).FindSubmatch(read(t, "/proc/self/cgroup"))
 	dir, err := os.MkdirTemp(filepath.Join(mount, string(own[1])), "gust-test-") //nolint:usetesting // it is no ordinary directory
-	check(t, err)
-	check(t, os.Chmod(dir, 0o755)) // users have their own systemd below it
+	testbed.Must(t, err)
+	testbed.Must(t, os.Chmod(dir, 0o755)) // users have their own systemd below it
 	t.Cleanup(func() {
 		var groups []string
-		check(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		testbed.Must(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && entry.IsDir() {
 				groups = append(groups, path)
 			}
 			return err
 		}))
 		for _, group := range slices.Backward(groups) {
-			check(t, os.Remove(group))
+			testbed.Must(t, os.Remove(group))
 		}
 	})
 	return dir
@@ -248,16 +248,16 @@ func (l *lab) bootDeveloper(name string) *host {
 	t := l.t
 	t.Helper()
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	home, err := os.UserHomeDir()
-	check(t, err)
+	testbed.Must(t, err)
 	clone := filepath.Join(t.TempDir(), "gust.git")
 	outside(t, "git", "init", "--quiet", "--bare", "--initial-branch=main", clone)
 	outside(t, "git", "-C", root, "push", "--quiet", "--no-verify", clone, "HEAD:refs/heads/main")
 	// Compiling takes minutes, so its results are kept for the next test.
 	compiled := l.debian + "-go-cache"
-	check(t, os.MkdirAll(compiled, 0o755))
-	check(t, os.Chown(compiled, ada, ada))
+	testbed.Must(t, os.MkdirAll(compiled, 0o755))
+	testbed.Must(t, os.Chown(compiled, ada, ada))
 	h := l.boot(name, clone+":/mnt/gust.git:ro", compiled+":/mnt/go-cache:rw", outside(t, "go", "env", "GOROOT")+":/usr/local/go:ro",
 		outside(t, "go", "env", "GOMODCACHE")+"/cache/download:/mnt/go-modules:ro", filepath.Join(home, ".m2", "repository")+":/mnt/maven:ro")
 	h.write(".config/go/env", []byte("GOPROXY=file:///mnt/go-modules\nGOSUMDB=off\nGOPRIVATE=github.com/gust-stream\nGOCACHE=/mnt/go-cache\n"))
@@ -278,7 +278,7 @@ func (h *host) foreground(block, pattern string) (interrupt func()) {
 	return func() {
 		h.t.Helper()
 		h.daemons = slices.DeleteFunc(h.daemons, func(d *testbed.Process) bool { return d == p })
-		check(h.t, syscall.Kill(-p.PID(), syscall.SIGINT))
+		testbed.Must(h.t, syscall.Kill(-p.PID(), syscall.SIGINT))
 		h.awaitOutput("! pgrep -a -u ada -x 'gust|java'", "^$")
 	}
 }

@@ -18,17 +18,17 @@ func TestNimbusAdvertisesItsCanonicalName(t *testing.T) {
 	u.write("hosts", []byte("127.0.0.1 localhost\n127.0.1.1 node7.example.test node7\n"))
 	u.under = []string{"unshare", "--uts", "--mount", "sh", "-ec", `echo node7 > /proc/sys/kernel/hostname; mount --bind hosts /etc/hosts; exec "$@"`, "sh"}
 	ports, err := testbed.Ports(2)
-	check(t, err)
+	testbed.Must(t, err)
 	u.write("gust.yaml", fmt.Appendf(nil, "storm.zookeeper.port: %d\nnimbus.thrift.port: %d\n", ports[0], ports[1]))
 	u.daemon("gust zookeeper --config gust.yaml")
 	u.daemon("gust nimbus --config gust.yaml")
 	u.awaitOutput("storm list --config gust.yaml", "No topologies")
 
 	conn, err := rpc.Dial(t.Context(), fmt.Sprint("127.0.0.1:", ports[1]), rpc.ClientConfig{ConnectTimeout: patience, CallTimeout: patience})
-	check(t, err)
-	defer func() { check(t, conn.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, conn.Close()) }()
 	leader, err := storm.NewNimbusClient(conn).GetLeader(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	if leader.Host != "node7.example.test" {
 		t.Errorf("Nimbus calls itself %s", leader.Host)
 	}

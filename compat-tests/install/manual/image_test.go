@@ -33,7 +33,7 @@ func (l *lab) buildImage() *image {
 	t := l.t
 	t.Helper()
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	im := &image{lab: l, layers: l.debian, env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, workdir: "/"}
 	step := func(script string, mounts ...string) {
 		dir := t.TempDir()
@@ -56,7 +56,7 @@ func (l *lab) buildImage() *image {
 		case "WORKDIR":
 			im.workdir = rest
 		case "ENTRYPOINT":
-			check(t, yaml.Unmarshal([]byte(rest), &im.entrypoint))
+			testbed.Must(t, yaml.Unmarshal([]byte(rest), &im.entrypoint))
 		case "ADD":
 			step("tar -xzf /mnt/source -C "+words[1], l.distFile(strings.TrimPrefix(words[0], "dist/"))+":/mnt/source:ro")
 		case "COPY":
@@ -103,7 +103,7 @@ func (im *image) run(c container) running {
 func (im *image) volume(target string, mode os.FileMode) (dir, mount string) {
 	im.t.Helper()
 	dir = im.t.TempDir()
-	check(im.t, os.Chmod(dir, mode))
+	testbed.Must(im.t, os.Chmod(dir, mode))
 	return dir, dir + ":" + target + ":rw"
 }
 

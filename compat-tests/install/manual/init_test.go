@@ -18,7 +18,7 @@ import (
 func TestSupervisorAsProcessOneWithLittleSharedMemory(t *testing.T) {
 	u := newUser(t, nameless)
 	ports, err := testbed.Ports(3)
-	check(t, err)
+	testbed.Must(t, err)
 	u.write("gust.yaml", fmt.Appendf(nil, "storm.zookeeper.port: %d\nsupervisor.thrift.port: %d\nsupervisor.slots.ports: [%d]\n", ports[0], ports[1], ports[2]))
 	u.daemon("gust zookeeper --config gust.yaml")
 	// The child that gust inherits from the shell is one that it has not started, like an orphan.
@@ -29,19 +29,19 @@ func TestSupervisorAsProcessOneWithLittleSharedMemory(t *testing.T) {
 	container := u.start("gust supervisor --config gust.yaml")
 	defer container.Kill()
 	u.await("the warning about /dev/shm", func() bool {
-		check(t, container.Ended())
+		testbed.Must(t, container.Ended())
 		return strings.Contains(container.Output(), "--shm-size")
 	})
 
 	first := childOf(t, container.PID(), "gust")
 	orphan := childOf(t, first, "sleep")
-	check(t, testbed.Kill(orphan))
+	testbed.Must(t, testbed.Kill(orphan))
 	u.await("the orphan to be reaped", func() bool {
 		_, err := os.Stat(fmt.Sprint("/proc/", orphan))
 		return err != nil
 	})
 
-	check(t, syscall.Kill(first, syscall.SIGTERM))
+	testbed.Must(t, syscall.Kill(first, syscall.SIGTERM))
 	u.await("the container to end", func() bool { return container.Ended() != nil })
 	if status, err := container.Wait(t.Context()); err != nil || status != 0 {
 		t.Errorf("status %d, %v:\n%s", status, err, container.Output())
@@ -53,7 +53,7 @@ func childOf(t *testing.T, parent int, program string) int {
 	t.Helper()
 	for child := range strings.FieldsSeq(string(read(t, fmt.Sprintf("/proc/%d/task/%[1]d/children", parent)))) {
 		pid, err := strconv.Atoi(child)
-		check(t, err)
+		testbed.Must(t, err)
 		if argv := testbed.Argv(pid); len(argv) > 0 && argv[0] == program {
 			return pid
 		}

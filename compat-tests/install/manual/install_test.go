@@ -48,7 +48,7 @@ func TestInstallPageAndQuickstart(t *testing.T) {
 	h = l.bootDeveloper("go")
 	h.run(p.take("go install"))
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	expect(t, h.run("gust --version"), `commit `+outside(t, "git", "-C", root, "rev-parse", "--short=12", "HEAD"))
 	h.quickstart()
 }

@@ -22,7 +22,7 @@ func TestMigrationPage(t *testing.T) {
 	l.startEnsemble()
 	stock := testbed.Need(t, testbed.Stock)
 	conf := filepath.Join(t.TempDir(), "storm.yaml")
-	check(t, os.WriteFile(conf, []byte("storm.zookeeper.servers:\n  - zk1\n  - zk2\n  - zk3\nnimbus.seeds: [nimbus-host]\n"+
+	testbed.Must(t, os.WriteFile(conf, []byte("storm.zookeeper.servers:\n  - zk1\n  - zk2\n  - zk3\nnimbus.seeds: [nimbus-host]\n"+
 		"storm.local.dir: /home/ada/old\nstorm.log.dir: /home/ada/old\nstorm.metricstore.rocksdb.location: /home/ada/rocks\nsupervisor.slots.ports:\n  - 6700"), 0o644))
 	boot := func(name, class string) *host {
 		h := l.boot(name, stock+":/opt/apache-storm:ro", conf+":/opt/apache-storm/conf/storm.yaml:ro")

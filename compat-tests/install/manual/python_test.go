@@ -28,7 +28,7 @@ func (u *user) writeTutorial() {
 	u.t.Helper()
 	u.writeShownFiles("docs/develop/python.md", ".")
 	files, err := filepath.Glob("../../../python/gust*/*.py")
-	check(u.t, err)
+	testbed.Must(u.t, err)
 	for _, file := range files {
 		u.write("resources/"+strings.TrimPrefix(file, "../../../python/"), read(u.t, file))
 	}
@@ -50,7 +50,7 @@ func TestSubmitToDaemonsOfANamelessUserOnIPv6(t *testing.T) {
 	u := newUser(t, nameless)
 	u.writeTutorial()
 	ports, err := testbed.Ports(5)
-	check(t, err)
+	testbed.Must(t, err)
 	u.write("gust.yaml", fmt.Appendf(nil, `storm.local.hostname: "::1"
 nimbus.seeds: ["::1"]
 storm.zookeeper.servers: ["::1"]

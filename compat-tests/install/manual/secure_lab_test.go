@@ -47,19 +47,19 @@ func newMachines(t *testing.T, dir string, names ...string) map[string]*machine 
 	home := testbed.Need(t, testbed.Home)
 	network := netns.New(t, names...)
 	shm, err := os.MkdirTemp("/dev/shm", "secure-") //nolint:usetesting // keyed state needs a tmpfs
-	check(t, err)
-	check(t, os.Chmod(shm, os.ModeSticky|0o777))
-	t.Cleanup(func() { check(t, errors.Join(testbed.Sweep(dir), os.RemoveAll(shm))) })
+	testbed.Must(t, err)
+	testbed.Must(t, os.Chmod(shm, os.ModeSticky|0o777))
+	t.Cleanup(func() { testbed.Must(t, errors.Join(testbed.Sweep(dir), os.RemoveAll(shm))) })
 	outside(t, "install", "-D", binary, filepath.Join(dir, "gust/bin/gust"))
-	check(t, os.Symlink("gust", filepath.Join(dir, "gust/bin/storm")))
+	testbed.Must(t, os.Symlink("gust", filepath.Join(dir, "gust/bin/storm")))
 	for _, part := range []string{"lib-worker", "conf", "log4j2"} {
-		check(t, os.CopyFS(filepath.Join(dir, "gust/storm", part), os.DirFS(filepath.Join(home, part))))
+		testbed.Must(t, os.CopyFS(filepath.Join(dir, "gust/storm", part), os.DirFS(filepath.Join(home, part))))
 	}
 	hosts, passwd, machines := "127.0.0.1 localhost\n", "root:x:0:0::/root:/bin/sh\n", map[string]*machine{}
 	for i, name := range names {
 		m := &machine{name: name, address: network.Hosts[name], home: filepath.Join(dir, name), uid: firstAccount + i}
-		check(t, os.Mkdir(m.home, 0o700))
-		check(t, os.Chown(m.home, m.uid, m.uid))
+		testbed.Must(t, os.Mkdir(m.home, 0o700))
+		testbed.Must(t, os.Chown(m.home, m.uid, m.uid))
 		// "ip netns exec" gives the command mounts of its own.
 		m.enter = slices.Concat(network.Under()[name], []string{
 			"unshare", "--uts", "sh", "-ec", `for f in hosts passwd; do mount --bind "$0/$f" /etc/$f; done; mount --bind "$1" /dev/shm; hostname "$2"; shift 2; exec "$@"`,
@@ -73,8 +73,8 @@ func newMachines(t *testing.T, dir string, names ...string) map[string]*machine 
 		passwd += fmt.Sprintf("%s:x:%s:%[2]s::%s:/bin/sh\n", name, id, m.home)
 		hosts, machines[name] = hosts+m.address+" "+name+"\n", m
 	}
-	check(t, os.WriteFile(filepath.Join(dir, "hosts"), []byte(hosts), 0o644))
-	check(t, os.WriteFile(filepath.Join(dir, "passwd"), []byte(passwd), 0o644))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "hosts"), []byte(hosts), 0o644))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "passwd"), []byte(passwd), 0o644))
 	return machines
 }
 
@@ -82,7 +82,7 @@ func newMachines(t *testing.T, dir string, names ...string) map[string]*machine 
 func (m *machine) becomeRoot(t *testing.T) {
 	t.Helper()
 	m.uid, m.account = 0, m.account[slices.Index(m.account, "env"):]
-	check(t, errors.Join(os.Chown(m.home, 0, 0), os.Chmod(m.home, 0o755)))
+	testbed.Must(t, errors.Join(os.Chown(m.home, 0, 0), os.Chmod(m.home, 0o755)))
 }
 
 func (m *machine) argv(script string) []string {
@@ -137,7 +137,7 @@ func (m *machine) start(t *testing.T, daemon string) *testbed.Process {
 	p, err := testbed.Start(testbed.Command{
 		Name: m.name + " " + daemon, Log: m.home + "-" + daemon + ".log", Dir: m.home, Argv: m.argv("exec gust " + daemon),
 	})
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() {
 		if p.Stop(); t.Failed() {
 			t.Logf("%s on %s:\n%s", daemon, m.name, testbed.Tail(m.home+"-"+daemon+".log"))
@@ -172,7 +172,7 @@ func (m *machine) knock(t *testing.T, port string) (server *x509.Certificate, er
 	if port == replicationPort { // Both ends first send a greeting that says whether they use TLS. Its own will do as an answer.
 		const greeting = 44
 		_, err := io.CopyN(conn, io.LimitReader(conn, greeting), greeting)
-		check(t, err)
+		testbed.Must(t, err)
 	}
 	// In TLS 1.3 the refusal follows the client's handshake, so it takes a read.
 	_, err = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(s tls.ConnectionState) error {
@@ -185,8 +185,8 @@ func (m *machine) knock(t *testing.T, port string) (server *x509.Certificate, er
 func (m *machine) dial(t *testing.T, port string) net.Conn {
 	t.Helper()
 	conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", net.JoinHostPort(m.address, port))
-	check(t, err)
-	check(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	testbed.Must(t, err)
+	testbed.Must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 	return conn
 }
 
@@ -196,7 +196,7 @@ func (m *machine) askPlainly(t *testing.T, port, request string) []byte {
 	conn := m.dial(t, port)
 	defer conn.Close() //nolint:errcheck // the server has already closed it
 	_, err := io.WriteString(conn, request)
-	check(t, err)
+	testbed.Must(t, err)
 	answer, err := io.ReadAll(conn)
 	if os.IsTimeout(err) {
 		t.Errorf("%s:%s keeps a connection without TLS open after answering %q", m.name, port, answer)

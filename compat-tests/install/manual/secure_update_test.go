@@ -26,7 +26,7 @@ func TestASecureClusterIsUpdatedAndRebootedUnderLoad(t *testing.T) {
 	c.daemons["nimbus1 supervisor"] = c.nimbus.start(t, "supervisor")
 	c.ada.await(t, "gust top --json", `"supervisors": 3`)
 	jar, err := harness.Jar()
-	check(t, err)
+	testbed.Must(t, err)
 	c.ann.receive(t, jar)
 	out := filepath.Join(c.dir, "out") // The hosts have different users, who must all be able to write to its files.
 	outside(t, "install", "-d", "-m", "777", out, out+"/numbers", out+"/counts", out+"/offsets")
@@ -35,7 +35,7 @@ func TestASecureClusterIsUpdatedAndRebootedUnderLoad(t *testing.T) {
 		" topology.workers=2 compat.pause.ms=5 topology.message.timeout.secs=20 gust.update.healthy.secs=3 "
 	book := func() ledger.Book {
 		book, err := ledger.Read(out)
-		check(t, err)
+		testbed.Must(t, err)
 		return book
 	}
 	goesOn := func(after string) {
@@ -43,7 +43,7 @@ func TestASecureClusterIsUpdatedAndRebootedUnderLoad(t *testing.T) {
 		t.Log(after)
 		before := len(book().Verb("numbers", "acked"))
 		more := func() (bool, error) { return len(book().Verb("numbers", "acked")) > before+200, nil }
-		check(t, testbed.Await(withinMinutes(t, 2), "more acks", 200*time.Millisecond, more))
+		testbed.Must(t, testbed.Await(withinMinutes(t, 2), "more acks", 200*time.Millisecond, more))
 	}
 	// replace runs a command that starts a new version, whose tasks report what their states have.
 	replace := func(command string, tasks int) {

@@ -51,14 +51,14 @@ func newUser(t *testing.T, uid int) *user {
 	u := &user{t: t, uid: uid, dir: testbed.OpenDir(t)}
 	binary := testbed.Gust(t)
 	u.write("bin/gust", nil)
-	check(t, testbed.WriteProgram(u.path("bin/gust"), read(t, binary)))
-	check(t, os.Symlink("gust", u.path("bin/storm")))
+	testbed.Must(t, testbed.WriteProgram(u.path("bin/gust"), read(t, binary)))
+	testbed.Must(t, os.Symlink("gust", u.path("bin/storm")))
 	u.env = []string{"PATH=" + u.path("bin") + ":/usr/local/bin:/usr/bin:/bin", "HOME=/nonexistent"}
 	t.Cleanup(func() {
 		for _, d := range slices.Backward(u.daemons) {
 			d.Stop()
 		}
-		check(t, testbed.Sweep(u.dir))
+		testbed.Must(t, testbed.Sweep(u.dir))
 	})
 	return u
 }
@@ -68,10 +68,10 @@ func (u *user) path(name string) string { return filepath.Join(u.dir, name) }
 // write creates a file that belongs to the user.
 func (u *user) write(name string, text []byte) {
 	u.t.Helper()
-	check(u.t, os.MkdirAll(filepath.Dir(u.path(name)), 0o755))
-	check(u.t, os.WriteFile(u.path(name), text, 0o600))
+	testbed.Must(u.t, os.MkdirAll(filepath.Dir(u.path(name)), 0o755))
+	testbed.Must(u.t, os.WriteFile(u.path(name), text, 0o600))
 	for path := u.path(name); strings.HasPrefix(path, u.dir); path = filepath.Dir(path) {
-		check(u.t, os.Chown(path, u.uid, u.uid))
+		testbed.Must(u.t, os.Chown(path, u.uid, u.uid))
 	}
 }
 
@@ -88,7 +88,7 @@ func (u *user) start(line string) *testbed.Process {
 		Name: line, Log: u.path(fmt.Sprintf("%d.out", u.runs)), Dir: u.dir,
 		Argv: slices.Concat(u.under, []string{"setpriv", "--reuid", id, "--regid", id, "--clear-groups", "--pdeathsig", "KILL", "env", "-i"}, u.env, argv),
 	})
-	check(u.t, err)
+	testbed.Must(u.t, err)
 	return p
 }
 
@@ -154,7 +154,7 @@ func (u *user) logs() string {
 	for _, d := range u.daemons {
 		fmt.Fprintf(&all, "%s:\n%s\n", d.Name, testbed.Tail(d.Log))
 	}
-	check(u.t, filepath.WalkDir(u.dir, func(path string, _ fs.DirEntry, _ error) error {
+	testbed.Must(u.t, filepath.WalkDir(u.dir, func(path string, _ fs.DirEntry, _ error) error {
 		if strings.HasPrefix(filepath.Base(path), "worker.log") {
 			fmt.Fprintf(&all, "%s:\n%s\n", path, testbed.Tail(path))
 		}
@@ -167,20 +167,13 @@ func (u *user) logs() string {
 func checkout(t *testing.T, name string) []byte {
 	t.Helper()
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	return read(t, filepath.Join(root, name))
 }
 
 func read(t *testing.T, path string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(path)
-	check(t, err)
+	testbed.Must(t, err)
 	return text
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -50,7 +50,7 @@ func TestNoJava(t *testing.T) {
 func TestWrongJava(t *testing.T) {
 	t.Parallel()
 	u := newUser(t).withBinary()
-	must(t, os.MkdirAll(u.path("jdk/bin"), 0o755), testbed.WriteProgram(u.path("jdk/bin/java"), []byte("#!/bin/sh\necho 'openjdk version \"11.0.22\" 2024-01-16' >&2\n")),
+	testbed.Must(t, os.MkdirAll(u.path("jdk/bin"), 0o755), testbed.WriteProgram(u.path("jdk/bin/java"), []byte("#!/bin/sh\necho 'openjdk version \"11.0.22\" 2024-01-16' >&2\n")),
 		os.Chmod(u.path("jdk/bin/java"), 0o755))
 	u.env = append(u.env, "JAVA_HOME="+u.path("jdk"))
 	u.refusesJava(`jdk/bin/java is Java 11, which is too old for Storm 2.8.3; install Java 17 or newer`)
@@ -61,7 +61,7 @@ func TestNoMaven(t *testing.T) {
 	testbed.NeedJava(t)
 	u := newUser(t).withBinary()
 	java, err := exec.LookPath("java")
-	must(t, err, os.Symlink(java, u.path("gust/bin/java")))
+	testbed.Must(t, err, os.Symlink(java, u.path("gust/bin/java")))
 	u.env = append(u.env, "PATH="+u.path("gust/bin"))
 	for _, command := range []string{"storm-home", "demo"} {
 		u.refuses(`no Maven: mvn is not on the PATH.*; install it .*, or name an unpacked Apache Storm`, "gust", command)
@@ -85,7 +85,7 @@ func TestReadOnlyHomeDirectory(t *testing.T) {
 	testbed.NeedJava(t)
 	testbed.JVMs(t, 1)
 	u := newUser(t).withBinary()
-	must(t, os.Chmod(u.home, 0o555))
+	testbed.Must(t, os.Chmod(u.home, 0o555))
 	for _, command := range []string{"storm-home", "demo"} {
 		u.refuses(`cannot write the Storm home .*permission denied.*; choose a writable place .*--dir DIR.*XDG_DATA_HOME`, "gust", command)
 	}
@@ -100,13 +100,13 @@ func TestHalfUnpackedHome(t *testing.T) {
 	u := newUser(t).withBinary().withHome()
 	client := u.path("gust/storm/lib-worker/storm-client-" + testbed.Version + ".jar")
 	shaded := u.path("gust/storm/lib-worker/storm-shaded-deps-" + testbed.Version + ".jar")
-	must(t, os.Truncate(shaded, 1000))
+	testbed.Must(t, os.Truncate(shaded, 1000))
 	u.refuses(`is incomplete: lib-worker/storm-shaded-deps.* is cut short.*; unpack the Apache Storm release again`, "gust", "demo")
-	must(t, os.Truncate(client, 1000))
+	testbed.Must(t, os.Truncate(client, 1000))
 	for _, command := range []string{"demo", "supervisor"} {
 		u.refuses(`is incomplete: lib-worker/storm-client.* is cut short.*; unpack the Apache Storm release again`, "gust", command)
 	}
-	must(t, os.Remove(client))
+	testbed.Must(t, os.Remove(client))
 	u.refuses(`is no Storm home: it has no storm-client JAR.*"gust storm-home"`, "gust", "demo")
 }
 
@@ -116,7 +116,7 @@ func TestPortInUse(t *testing.T) {
 	u := newUser(t).withBinary().withHome()
 	port := testbed.Port(t)
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", fmt.Sprint("127.0.0.1:", port))
-	must(t, err)
+	testbed.Must(t, err)
 	defer taken.Close() //nolint:errcheck // the end of the test
 	for _, key := range []string{"storm.zookeeper.port", "nimbus.thrift.port", "supervisor.thrift.port"} {
 		args := slices.Concat([]string{"gust", "demo", "-c", "gust.worker.cds.enabled=false"}, freePorts(t), []string{"-c", fmt.Sprint(key, "=", port)})

@@ -42,7 +42,7 @@ func TestDemoOfRegionsWorksThroughACutAndCatchesUp(t *testing.T) {
 	}
 	number := func(text string) float64 {
 		n, err := strconv.ParseFloat(text, 64)
-		must(t, err)
+		testbed.Must(t, err)
 		return n
 	}
 	first := rows[0]

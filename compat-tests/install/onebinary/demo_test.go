@@ -23,7 +23,7 @@ func TestDemoWithoutArguments(t *testing.T) {
 	u := newUser(t).withBinary().withHome()
 	u.offline = true
 	// The installation's storm.yaml is that of a real cluster, which gust dev would refuse.
-	must(t, os.WriteFile(u.path("gust/storm/conf/storm.yaml"), []byte("storm.scheduler: com.example.Own\n"), 0o644))
+	testbed.Must(t, os.WriteFile(u.path("gust/storm/conf/storm.yaml"), []byte("storm.scheduler: com.example.Own\n"), 0o644))
 	demo := u.start("gust", "demo")
 	u.await(demo, "The first tuple was acked")
 	u.await(demo, "\nwind ") // The first table may count only the first sentence.
@@ -68,6 +68,6 @@ func fetchTopologies(t *testing.T, demo *testbed.Process) string {
 	network := fmt.Sprintf("--net=/proc/%d/ns/net", demo.PID()) // The demo has a network of its own.
 	client := exec.CommandContext(t.Context(), "nsenter", network, "env", "no_proxy=*", "python3", "-c", fetch, page[1]+"/api/v1/topology/summary")
 	topologies, err := client.Output()
-	must(t, err)
+	testbed.Must(t, err)
 	return string(topologies)
 }

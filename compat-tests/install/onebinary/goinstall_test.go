@@ -41,7 +41,7 @@ func TestGoInstallRunsAStatefulJar(t *testing.T) {
 	u := newUser(t)
 	root, err := testbed.Root()
 	jar, noJar := harness.Jar()
-	must(t, err, noJar, exec.CommandContext(t.Context(), "install", "-m644", jar, filepath.Join(u.home, "app.jar")).Run())
+	testbed.Must(t, err, noJar, exec.CommandContext(t.Context(), "install", "-m644", jar, filepath.Join(u.home, "app.jar")).Run())
 	install := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", goInstallScript)
 	install.Dir, install.Env = root, append(os.Environ(), "WORK="+t.TempDir(), "GOBIN="+u.path("gust/bin"))
 	if said, err := install.CombinedOutput(); err != nil {
@@ -68,7 +68,7 @@ func TestGoInstallRunsAStatefulJar(t *testing.T) {
 		t.Errorf("the second installation: status %d, %v:\n%s", status, err, second.Output())
 	}
 	home := filepath.Join(u.home, ".local/share/gust/storm", testbed.Version)
-	must(t, os.Truncate(filepath.Join(home, "lib-worker/storm-shaded-deps-"+testbed.Version+".jar"), 1000))
+	testbed.Must(t, os.Truncate(filepath.Join(home, "lib-worker/storm-shaded-deps-"+testbed.Version+".jar"), 1000))
 	if status, said := u.run("storm", "jar", "app.jar", "Main"); status != 1 || !strings.Contains(said, `complete it with "gust storm-home`) {
 		t.Errorf("a half-made home: status %d:\n%s", status, said)
 	}
@@ -97,8 +97,8 @@ func TestGoInstallRunsAStatefulJar(t *testing.T) {
 func writeBrokenProvider(t *testing.T, path string) {
 	t.Helper()
 	file, err := os.Create(path)
-	must(t, err)
+	testbed.Must(t, err)
 	jar := zip.NewWriter(file)
 	_, err = jar.Create("io/github/guststream/state/KeyValueStateProvider.class")
-	must(t, err, jar.Close(), file.Close())
+	testbed.Must(t, err, jar.Close(), file.Close())
 }

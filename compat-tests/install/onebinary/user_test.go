@@ -6,7 +6,6 @@ package onebinary
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -22,13 +21,6 @@ import (
 
 const nobody = 65534
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // user is the account nobody, with gust/bin on its PATH.
 type user struct {
 	t         *testing.T
@@ -42,20 +34,20 @@ func newUser(t *testing.T) *user {
 	testbed.NeedRoot(t, "to run programs as other users")
 	dir := testbed.OpenDir(t)
 	u := &user{t: t, dir: dir, home: filepath.Join(dir, "home")}
-	must(t, os.MkdirAll(u.path("gust/bin"), 0o755), os.Symlink("gust", u.path("gust/bin/storm")))
+	testbed.Must(t, os.MkdirAll(u.path("gust/bin"), 0o755), os.Symlink("gust", u.path("gust/bin/storm")))
 	for _, own := range []string{u.home, u.path("tmp")} {
-		must(t, os.Mkdir(own, 0o755), os.Chown(own, nobody, nobody))
+		testbed.Must(t, os.Mkdir(own, 0o755), os.Chown(own, nobody, nobody))
 	}
 	// Java takes the home directory from the account, not from HOME.
 	u.env = []string{"HOME=" + u.home, "TMPDIR=" + u.path("tmp"), "PATH=" + u.path("gust/bin") + ":/usr/bin:/bin", "MAVEN_OPTS=-Duser.home=" + u.home}
-	t.Cleanup(func() { must(t, testbed.Sweep(dir)) })
+	t.Cleanup(func() { testbed.Must(t, testbed.Sweep(dir)) })
 	return u
 }
 
 // withBinary gives the user today's binary.
 func (u *user) withBinary() *user {
 	binary, err := testbed.Binary()
-	must(u.t, err, exec.CommandContext(u.t.Context(), "install", binary, u.path("gust/bin/gust")).Run())
+	testbed.Must(u.t, err, exec.CommandContext(u.t.Context(), "install", binary, u.path("gust/bin/gust")).Run())
 	return u
 }
 
@@ -63,7 +55,7 @@ func (u *user) withBinary() *user {
 func (u *user) withHome() *user {
 	home := testbed.Need(u.t, testbed.Home)
 	for _, part := range []string{"lib-worker", "conf", "log4j2"} {
-		must(u.t, os.CopyFS(u.path("gust/storm/"+part), os.DirFS(filepath.Join(home, part))))
+		testbed.Must(u.t, os.CopyFS(u.path("gust/storm/"+part), os.DirFS(filepath.Join(home, part))))
 	}
 	return u
 }
@@ -81,9 +73,9 @@ func (u *user) argv(args ...string) []string {
 func (u *user) start(args ...string) *testbed.Process {
 	u.t.Helper()
 	log, err := os.CreateTemp(u.dir, "log-")
-	must(u.t, err, log.Close())
+	testbed.Must(u.t, err, log.Close())
 	p, err := testbed.Start(testbed.Command{Name: strings.Join(args, " "), Log: log.Name(), Dir: u.home, Argv: u.argv(args...)})
-	must(u.t, err)
+	testbed.Must(u.t, err)
 	u.t.Cleanup(p.Stop)
 	return p
 }
@@ -95,7 +87,7 @@ func (u *user) run(args ...string) (int, string) {
 	defer cancel()
 	p := u.start(args...)
 	status, err := p.Wait(ctx)
-	must(u.t, err)
+	testbed.Must(u.t, err)
 	return status, p.Output()
 }
 
@@ -113,7 +105,7 @@ func (u *user) await(p *testbed.Process, text string) {
 func (u *user) files() []string {
 	var found []string
 	for _, root := range []string{u.home, u.path("tmp")} {
-		must(u.t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		testbed.Must(u.t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && (entry.Name() == ".m2" || entry.Name() == ".cache") {
 				return fs.SkipDir
 			}
@@ -130,7 +122,7 @@ func (u *user) files() []string {
 func freePorts(t *testing.T) []string {
 	t.Helper()
 	ports, err := testbed.Ports(6)
-	must(t, err)
+	testbed.Must(t, err)
 	var options []string
 	for i, key := range []string{"nimbus.thrift.port=%d", "supervisor.thrift.port=%d", "storm.zookeeper.port=%d", "supervisor.slots.ports=[%d]", "ui.port=%d", "logviewer.port=%d"} {
 		options = append(options, "-c", fmt.Sprintf(key, ports[i]))

@@ -8,7 +8,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -42,24 +41,17 @@ type clients struct {
 	names   []string // each name in angle brackets, followed by what it stands for
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newClients(t *testing.T) *clients {
 	t.Helper()
 	drpc, err := gustcluster.NewDRPCPorts()
-	must(t, err)
+	testbed.Must(t, err)
 	cluster := gustcluster.NewDev(t, append(drpc.Conf("localhost"), gustcluster.StormWorkers)...)
-	must(t, cluster.Start(t.Context()))
+	testbed.Must(t, cluster.Start(t.Context()))
 
 	dir := t.TempDir()
 	health := filepath.Join(dir, "health")
-	must(t, os.Mkdir(health, 0o755), os.WriteFile(filepath.Join(dir, "one"), []byte("this is one\n"), 0o644))
-	must(t, testbed.WriteProgram(filepath.Join(health, "check"), []byte("#!/bin/sh\ntest -e "+dir+"/healthy\n")))
+	testbed.Must(t, os.Mkdir(health, 0o755), os.WriteFile(filepath.Join(dir, "one"), []byte("this is one\n"), 0o644))
+	testbed.Must(t, testbed.WriteProgram(filepath.Join(health, "check"), []byte("#!/bin/sh\ntest -e "+dir+"/healthy\n")))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 3*limit)
 	t.Cleanup(cancel)
 	classes, err := openSession(ctx, t, cluster, append(drpc.Conf("localhost"),
@@ -71,8 +63,8 @@ func newClients(t *testing.T) *clients {
 		"storm.health.check.dir: "+health,
 		"storm.health.check.timeout.ms: 60000",
 	)...)
-	must(t, err)
-	t.Cleanup(func() { must(t, classes.close()) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, classes.close()) })
 	return &clients{cluster: cluster, classes: classes, names: []string{"<dir>", dir, "<jar>", testbed.Need(t, harness.Jar)}}
 }
 
@@ -80,19 +72,19 @@ func newClients(t *testing.T) *clients {
 func (c *clients) submit(t *testing.T) {
 	t.Helper()
 	ctx := t.Context()
-	must(t, c.cluster.JavaSubmit(ctx, "org.gust.compat.DrpcLinear", "shout", c.cluster.Dir))
+	testbed.Must(t, c.cluster.JavaSubmit(ctx, "org.gust.compat.DrpcLinear", "shout", c.cluster.Dir))
 	id, err := c.cluster.TopologyID(ctx, "shout")
-	must(t, err)
+	testbed.Must(t, err)
 	code := filepath.Join(c.cluster.LocalDir(gustcluster.Dev), "supervisor", "stormdist", id, "stormcode.ser")
 	c.names = append(c.names, "<id>", id, "<code>", code)
 
 	state, err := c.cluster.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	reported := &stormthrift.ErrorInfo{
 		Error: "cannot read \"/data/<a&b>\"\n\tat Spout.open\n", ErrorTimeSecs: int32(time.Now().Unix()), Host: new("localhost"), Port: new(int32(1)),
 	}
-	must(t, state.AddError(ctx, id, "spout", reported, 10))
+	testbed.Must(t, state.AddError(ctx, id, "spout", reported, 10))
 	testbed.Until(t, "Nimbus to show the error", func() bool {
 		out, _ := c.gust(t, "get-errors shout")
 		return strings.Contains(out, "cannot read")
@@ -159,7 +151,7 @@ func (c *clients) storm(t *testing.T, one comparison) (out string, status int) {
 		command = append(command, c.words(one.line)[1:]...)
 	}
 	out, status, err := c.classes.call(command)
-	must(t, err)
+	testbed.Must(t, err)
 	if one.class == "ConfigValue" { // Storm's script does this.
 		out = strings.Replace(out, "VALUE", command[1], 1)
 	}

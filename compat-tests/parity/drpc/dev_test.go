@@ -6,7 +6,6 @@ package drpc
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -26,24 +25,17 @@ import (
 // limit is how long anything may take, including the start of a worker on a busy machine.
 const limit = 3 * time.Minute
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func startDev(t *testing.T, conf ...string) *gustcluster.Site {
 	t.Helper()
 	dev := gustcluster.NewDev(t, append(conf, gustcluster.StormWorkers)...)
-	must(t, dev.Start(t.Context()))
+	testbed.Must(t, dev.Start(t.Context()))
 	return dev
 }
 
 func submit(t *testing.T, dev *gustcluster.Site, main, name string) {
 	t.Helper()
 	_, err := harness.Submit(t.Context(), dev.Dir, harness.Submission{Main: "org.gust.compat." + main, Args: []string{name, dev.Dir}})
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 // get returns the status and the body of a call over HTTP.
@@ -52,11 +44,11 @@ func get(t *testing.T, host string, port int, path string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s:%d/drpc/%s", host, port, path), nil)
-	must(t, err)
+	testbed.Must(t, err)
 	response, err := http.DefaultClient.Do(request)
-	must(t, err)
+	testbed.Must(t, err)
 	body, err := io.ReadAll(response.Body)
-	must(t, err, response.Body.Close())
+	testbed.Must(t, err, response.Body.Close())
 	return fmt.Sprint(response.StatusCode, " ", string(body))
 }
 
@@ -88,8 +80,8 @@ func TestLinearTopologyNeedsNoConf(t *testing.T) {
 	want(t, client(t, dev, "shout", "a", "shout", "", "--json"), `{"function":"shout","args":"","result":"!"}`)
 	want(t, client(t, dev, "shout", "fail"), "1 ", "FAILED_REQUEST: Request failed")
 	text, err := os.ReadFile(filepath.Join(dev.Dir, "dev", "conf", "storm.yaml"))
-	must(t, err)
+	testbed.Must(t, err)
 	conf, err := config.ParseYAML(text)
-	must(t, err)
+	testbed.Must(t, err)
 	want(t, get(t, "127.0.0.1", int(conf.Int(config.DrpcHttpPort, 3774)), "shout/web"), "200 web!")
 }

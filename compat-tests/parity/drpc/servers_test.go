@@ -21,12 +21,12 @@ func awaitCounts(t *testing.T, host string, port int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	must(t, testbed.Await(ctx, "the counts", 50*time.Millisecond, func() (bool, error) { return get(t, host, port, "words/red%20blue%20none") == "200 [[4]]", nil }))
+	testbed.Must(t, testbed.Await(ctx, "the counts", 50*time.Millisecond, func() (bool, error) { return get(t, host, port, "words/red%20blue%20none") == "200 [[4]]", nil }))
 }
 
 func TestTridentTopology(t *testing.T) {
 	ports, err := gustcluster.NewDRPCPorts()
-	must(t, err)
+	testbed.Must(t, err)
 	dev := startDev(t, ports.Conf("localhost")...)
 	submit(t, dev, "DrpcTrident", "words")
 	awaitCounts(t, "127.0.0.1", ports.HTTP)
@@ -36,12 +36,12 @@ func TestTridentTopology(t *testing.T) {
 func TestTwoServers(t *testing.T) {
 	gustcluster.Need(t, 2)
 	ports, err := gustcluster.NewDRPCPorts()
-	must(t, err)
+	testbed.Must(t, err)
 	hosts := []string{"127.0.0.2", "127.0.0.3"}
 	conf := append(ports.Conf(hosts...), "gust.drpc.lost.worker.secs: 1")
 	start := func(host string) *testbed.Process {
 		server, err := gustcluster.StartGustDRPC(t.Context(), t.TempDir(), host, conf...)
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(server.Stop)
 		return server
 	}

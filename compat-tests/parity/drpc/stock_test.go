@@ -27,7 +27,7 @@ import (
 func dial(t *testing.T, port int) *rpc.Client {
 	t.Helper()
 	conn, err := rpc.Dial(t.Context(), fmt.Sprint("127.0.0.1:", port), rpc.ClientConfig{CallTimeout: limit})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return conn
 }
@@ -54,14 +54,14 @@ func transcript(t *testing.T, ports gustcluster.DRPCPorts) map[string]string {
 		answered := make(chan string, 1)
 		go func() { answered <- describe(caller.Execute(ctx, function, args)) }()
 		var r *storm.DRPCRequest
-		must(t, testbed.Await(ctx, name, 50*time.Millisecond, func() (_ bool, err error) {
+		testbed.Must(t, testbed.Await(ctx, name, 50*time.Millisecond, func() (_ bool, err error) {
 			r, err = topology.FetchRequest(ctx, function)
 			return err == nil && r.RequestID != "", err
 		}))
 		_, err := strconv.ParseInt(r.RequestID, 10, 64)
-		must(t, err, respond(r.RequestID))
+		testbed.Must(t, err, respond(r.RequestID))
 		answers[name] = describe(r.FuncArgs_, nil) + " => " + <-answered
-		must(t, topology.Result_(ctx, r.RequestID, "a late result"))
+		testbed.Must(t, topology.Result_(ctx, r.RequestID, "a late result"))
 	}
 	result := func(text string) func(string) error {
 		return func(id string) error { return topology.Result_(ctx, id, text) }
@@ -92,12 +92,12 @@ func TestAnswersAreStorms(t *testing.T) {
 	const timeout = "drpc.request.timeout.secs: 10"
 	theirs, err := gustcluster.NewDRPCPorts()
 	ours, err2 := gustcluster.NewDRPCPorts()
-	must(t, err, err2)
+	testbed.Must(t, err, err2)
 	stock, err := gustcluster.StartStockDRPC(t.Context(), t.TempDir(), theirs.Calls, append(theirs.Conf("localhost"), timeout)...)
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(stock.Kill)
 	gust, err := gustcluster.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(ours.Conf("localhost"), timeout)...)
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(gust.Stop)
 	expected := transcript(t, theirs)
 	if diff := cmp.Diff(expected, transcript(t, ours)); diff != "" {

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -31,22 +32,15 @@ func ask(t *testing.T, questions ...string) []string {
 	return answers
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func open(dir string) *localstate.Store { return localstate.New(dir, time.Now, zap.NewNop()) }
 
 func ours(t *testing.T, s *localstate.Store) {
 	t.Helper()
 	heap, owner := 384.0, "ölaf"
-	must(t, s.SetSupervisorID("gust-1"))
-	must(t, s.ApproveWorker("w1", 6700))
-	must(t, s.ApproveWorker("w2", 6701))
-	must(t, s.SetLocalAssignments(map[int32]*storm.LocalAssignment{
+	testbed.Must(t, s.SetSupervisorID("gust-1"))
+	testbed.Must(t, s.ApproveWorker("w1", 6700))
+	testbed.Must(t, s.ApproveWorker("w2", 6701))
+	testbed.Must(t, s.SetLocalAssignments(map[int32]*storm.LocalAssignment{
 		6700: {
 			TopologyID: "wc-1-2", Executors: []*storm.ExecutorInfo{{TaskStart: 1, TaskEnd: 1}, {TaskStart: 2, TaskEnd: 5}},
 			Resources: &storm.WorkerResources{MemOnHeap: &heap}, Owner: &owner,
@@ -62,7 +56,7 @@ func TestStormReadsOursAndWritesForUsCompat(t *testing.T) {
 	ours(t, s)
 	// A clock far ahead of ours wrote last: Storm must count on from there, and so must we.
 	future := localstate.New(dir, func() time.Time { return time.Now().Add(time.Hour) }, zap.NewNop())
-	must(t, future.ApproveWorker("w3", 6702))
+	testbed.Must(t, future.ApproveWorker("w3", 6702))
 	answers := ask(t, "read\t"+dir, "write\t"+dir+"\tone", "read\t"+dir)
 	const assignments = "[6700 wc-1-2 1-1 2-5 heap=384.0 owner=ölaf][6701 wc-1-2 heap=null owner=null]"
 	want := []string{
@@ -85,7 +79,7 @@ func TestStormReadsOursAndWritesForUsCompat(t *testing.T) {
 		t.Errorf("ApprovedWorkers() = %v, %v", workers, err)
 	}
 	local, err := s.LocalAssignments()
-	must(t, err)
+	testbed.Must(t, err)
 	a := local[6799]
 	if len(local) != 3 || a.TopologyID != "java-one" || a.Resources.GetMemOnHeap() != 256.5 || a.GetOwner() != "ünal" || a.Executors[0].TaskEnd != 9 {
 		t.Errorf("LocalAssignments() = %v", local)
@@ -95,7 +89,7 @@ func TestStormReadsOursAndWritesForUsCompat(t *testing.T) {
 		t.Errorf("Read() = %+v, %v", beat, err)
 	}
 	// What we keep is what Storm keeps, and Storm still reads it after us.
-	must(t, s.ForgetWorker("w1"))
+	testbed.Must(t, s.ForgetWorker("w1"))
 	again := ask(t, "read\t"+dir)[0]
 	if !strings.HasPrefix(again, "id=java-one workers={java-one=6799, w2=6701, w3=6702}") {
 		t.Errorf("after our write Storm says %s", again)

@@ -11,7 +11,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -39,20 +38,13 @@ const (
 	never = 3600
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestAChildHearsTheSameFromBothWorkers(t *testing.T) {
 	testbed.NeedPython(t)
 	cluster := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{
 		gustcluster.StormWorkers, "gust.worker.cds.enabled: false",
 		"supervisor.worker.shutdown.sleep.secs: 30", // A slow JVM must get to stop its children.
 	}})
-	must(t, cluster.Start(t.Context()))
+	testbed.Must(t, cluster.Start(t.Context()))
 	talk := generate(t, *seed)
 	jar := pack(t, talk)
 
@@ -83,20 +75,20 @@ func play(t *testing.T, cluster *gustcluster.Site, engine string, jar []byte, tr
 	submit(t, cluster, engine, jar, conf)
 	await("the spout to end its part while the relay holds", "*.progress", 2)
 	jvms, err := cluster.JavaWorkers()
-	must(t, err)
+	testbed.Must(t, err)
 	if isJava := len(jvms) > 0; isJava != (engine == "java") {
 		t.Fatalf("the engine %s runs with the JVMs %v", engine, jvms)
 	}
 
-	must(t, cluster.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+	testbed.Must(t, cluster.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 		return nimbus.KillTopologyWithOpts(ctx, engine, &storm.KillOptions{WaitSecs: new(int32(never))})
 	}))
 	await("the spout's deactivation", "*.commands", 2)
-	must(t, os.WriteFile(filepath.Join(dir, "resume"), nil, 0o644))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, "resume"), nil, 0o644))
 	await("each ack and fail", "*.answers", tracked)
 	await("a next or a heartbeat for each child", "*.polls", children)
 
-	must(t, cluster.KillTopology(t.Context(), engine))
+	testbed.Must(t, cluster.KillTopology(t.Context(), engine))
 	await("the end of each child", "*.end", children)
 	return readNotes(t, dir, "*.*")
 }
@@ -105,11 +97,11 @@ func play(t *testing.T, cluster *gustcluster.Site, engine string, jar []byte, tr
 func readNotes(t *testing.T, dir, pattern string) map[string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, pattern))
-	must(t, err)
+	testbed.Must(t, err)
 	notes := map[string][]string{}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
-		must(t, err)
+		testbed.Must(t, err)
 		lines := strings.Split(string(text), "\n")
 		lines = lines[:len(lines)-1]
 		if filepath.Ext(path) == ".answers" {
@@ -141,17 +133,17 @@ func pack(t *testing.T, talk conversation) []byte {
 	}
 	text, err := json.Marshal(talk)
 	resources := filepath.Join(dir, "resources")
-	must(t, err, os.CopyFS(resources, os.DirFS("testdata")), os.WriteFile(filepath.Join(resources, "conversation.json"), text, 0o644))
+	testbed.Must(t, err, os.CopyFS(resources, os.DirFS("testdata")), os.WriteFile(filepath.Join(resources, "conversation.json"), text, 0o644))
 	var jar bytes.Buffer
 	archive := zip.NewWriter(&jar)
-	must(t, archive.AddFS(os.DirFS(dir)), archive.Close())
+	testbed.Must(t, archive.AddFS(os.DirFS(dir)), archive.Close())
 	return jar.Bytes()
 }
 
 func submit(t *testing.T, cluster *gustcluster.Site, name string, jar []byte, conf fields) {
 	t.Helper()
 	text, err := json.Marshal(conf)
-	must(t, err)
+	testbed.Must(t, err)
 	player := &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "python3", Script: "player.py"}}
 	code := &storm.StormTopology{
 		Spouts: map[string]*storm.SpoutSpec{"source": {SpoutObject: player, Common: declare(1, "")}},
@@ -161,7 +153,7 @@ func submit(t *testing.T, cluster *gustcluster.Site, name string, jar []byte, co
 		},
 		StateSpouts: map[string]*storm.StateSpoutSpec{},
 	}
-	must(t, cluster.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+	testbed.Must(t, cluster.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 		location, err := gustcluster.UploadFrom(ctx, nimbus, bytes.NewReader(jar))
 		if err != nil {
 			return err

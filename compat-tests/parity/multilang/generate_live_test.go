@@ -12,6 +12,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -155,7 +157,7 @@ func (g generator) steps(messages ...fields) (steps []step) {
 		if g.IntN(4) == 0 {
 			text, err = json.MarshalIndent(message, "", " ")
 		}
-		must(g.t, err)
+		testbed.Must(g.t, err)
 		target, isDirect := message["task"].(directTo)
 		wanted, isSet := message["need_task_ids"].(bool)
 		asks := wanted || !isSet

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -49,7 +50,7 @@ func generate(t *testing.T, r *rand.Rand, name string) moment {
 		if r.IntN(6) > 0 {
 			var err error
 			w.Beat, err = cluster.Encode(t.Context(), &beats[i])
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		if len(w.Executors) > 0 {
 			m.Workers = append(m.Workers, w)

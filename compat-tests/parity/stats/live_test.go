@@ -31,8 +31,8 @@ func TestRealWorkers(t *testing.T) {
 	binary, err := testbed.Binary()
 	root, err2 := testbed.Root()
 	s := gustcluster.Prepare(t, gustcluster.Options{Dir: t.TempDir(), Dev: true, Slots: 4, More: []string{gustcluster.StormWorkers}})
-	must(t, err, err2)
-	t.Cleanup(func() { must(t, s.Stop()) })
+	testbed.Must(t, err, err2)
+	t.Cleanup(func() { testbed.Must(t, s.Stop()) })
 	run := func(name string, args ...string) {
 		cmd := exec.CommandContext(ctx, name, args...)
 		cmd.Dir, cmd.Env = root, append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(s.Dir, "conf"))
@@ -41,20 +41,20 @@ func TestRealWorkers(t *testing.T) {
 		}
 	}
 	harness.Build(t, program, "../../../examples/go-wordcount")
-	must(t, s.Start(ctx))
+	testbed.Must(t, s.Start(ctx))
 	var moments []moment
 	for _, name := range []string{"Go", "Failing", "Groupings"} {
 		if name == "Go" {
 			run(binary, "submit", program, "--name", name)
 		} else {
-			must(t, s.JavaSubmit(ctx, "org.gust.compat."+name, name, t.TempDir(), "topology.stats.sample.rate=0.5"))
+			testbed.Must(t, s.JavaSubmit(ctx, "org.gust.compat."+name, name, t.TempDir(), "topology.stats.sample.rate=0.5"))
 		}
 		moments = append(moments, observe(t, s, name))
-		must(t, s.KillTopology(ctx, name))
+		testbed.Must(t, s.KillTopology(ctx, name))
 	}
 	if *record {
 		text, err := json.MarshalIndent(moments, "", "\t")
-		must(t, err, os.WriteFile(recordedFile, append(text, '\n'), 0o644))
+		testbed.Must(t, err, os.WriteFile(recordedFile, append(text, '\n'), 0o644))
 	}
 	compare(t, moments)
 }
@@ -65,10 +65,10 @@ func observe(t *testing.T, s *gustcluster.Site, name string) moment {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	id, err := s.TopologyID(ctx, name)
-	must(t, err)
+	testbed.Must(t, err)
 	var page *storm.TopologyPageInfo
 	var info *storm.TopologyInfo
-	must(t, testbed.Await(ctx, "numbers on the page of "+name, 50*time.Millisecond, func() (bool, error) {
+	testbed.Must(t, testbed.Await(ctx, "numbers on the page of "+name, 50*time.Millisecond, func() (bool, error) {
 		if err := s.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) (err error) {
 			if page, err = n.GetTopologyPageInfo(ctx, id, "600", false); err == nil {
 				info, err = n.GetTopologyInfo(ctx, id)
@@ -87,13 +87,13 @@ func observe(t *testing.T, s *gustcluster.Site, name string) moment {
 		return busy, nil
 	}))
 	state, err := s.State(ctx)
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	m := moment{Name: name}
 	for _, w := range page.Workers {
 		t.Logf("%s: a worker has told after %d s", name, w.GetUptimeSecs())
 		beat, _, err := state.WorkerBeatSince(ctx, id, w.GetSupervisorID(), int64(w.GetPort()), 0)
-		must(t, err)
+		testbed.Must(t, err)
 		m.Workers = append(m.Workers, worker{Node: "node", Host: "localhost", Port: w.GetPort(), Beat: beat})
 	}
 	for _, e := range info.Executors {

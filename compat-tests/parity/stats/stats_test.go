@@ -6,7 +6,6 @@ package stats
 
 import (
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -56,17 +56,10 @@ type question struct {
 	Sys    bool
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestSameNumbersAsStock(t *testing.T) {
 	var moments []moment
 	text, err := os.ReadFile(recordedFile)
-	must(t, err, json.Unmarshal(text, &moments))
+	testbed.Must(t, err, json.Unmarshal(text, &moments))
 	for _, m := range moments {
 		if m.topology(t).Page(stats.AllTime, false).TopologyStats.WindowToAcked[":all-time"] == 0 {
 			t.Errorf("nothing is acked in the recording %s", m.Name)
@@ -88,7 +81,7 @@ func compare(t *testing.T, moments []moment) {
 		for _, window := range append(statstest.Windows(), "60") {
 			for _, sys := range []bool{false, true} {
 				line, err := json.Marshal(question{m, window, sys})
-				must(t, err)
+				testbed.Must(t, err)
 				questions, lines = append(questions, question{m, window, sys}), append(lines, line)
 			}
 		}
@@ -116,16 +109,16 @@ func stocks(t *testing.T, answer []byte) pages {
 		Topology              []byte
 		Components, Executors map[string][]byte
 	}
-	must(t, json.Unmarshal(answer, &encoded))
+	testbed.Must(t, json.Unmarshal(answer, &encoded))
 	out := pages{storm.NewTopologyPageInfo(), map[string]*storm.ComponentPageInfo{}, map[string]*storm.ExecutorStats{}}
-	must(t, rpc.Decode(t.Context(), encoded.Topology, out.Topology))
+	testbed.Must(t, rpc.Decode(t.Context(), encoded.Topology, out.Topology))
 	for id, data := range encoded.Components {
 		out.Components[id] = storm.NewComponentPageInfo()
-		must(t, rpc.Decode(t.Context(), data, out.Components[id]))
+		testbed.Must(t, rpc.Decode(t.Context(), data, out.Components[id]))
 	}
 	for id, data := range encoded.Executors {
 		out.Executors[id] = storm.NewExecutorStats()
-		must(t, rpc.Decode(t.Context(), data, out.Executors[id]))
+		testbed.Must(t, rpc.Decode(t.Context(), data, out.Executors[id]))
 	}
 	return out
 }
@@ -153,9 +146,9 @@ func (m moment) topology(t *testing.T) *stats.Topology {
 		beat := &stats.Beat{}
 		if w.Beat != nil {
 			plain, err := cluster.Unpack(w.Beat)
-			must(t, err)
+			testbed.Must(t, err)
 			beat, err = stats.Decode(plain, 1<<20)
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		at := &stats.Worker{Supervisor: w.Node, Host: w.Host, Port: w.Port, Uptime: beat.Uptime}
 		out.Workers = append(out.Workers, at)

@@ -36,13 +36,6 @@ type rig struct {
 	daemons     []*testbed.Process
 }
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newRig(t *testing.T, more config.Conf) *rig {
 	t.Helper()
 	gustcluster.Need(t, 2)
@@ -66,10 +59,10 @@ func newRig(t *testing.T, more config.Conf) *rig {
 		conf[config.NimbusThriftTlsPort] = int64(testbed.Port(t))
 	}
 	text, err := conf.JSON()
-	check(t, err)
+	testbed.Must(t, err)
 	r.write("conf/storm.yaml", string(text))
 	r.conf, _, err = config.Load(config.Options{Overrides: conf})
-	check(t, err)
+	testbed.Must(t, err)
 	r.env = []string{"STORM_HOME=" + home, "STORM_CONF_DIR=" + filepath.Join(r.dir, "conf")}
 	t.Cleanup(func() {
 		for _, d := range r.daemons {
@@ -77,7 +70,7 @@ func newRig(t *testing.T, more config.Conf) *rig {
 				t.Logf("%s:\n%s", d.Name, testbed.Tail(d.Log))
 			}
 		}
-		check(t, testbed.Sweep(r.dir))
+		testbed.Must(t, testbed.Sweep(r.dir))
 	})
 	return r
 }
@@ -85,8 +78,8 @@ func newRig(t *testing.T, more config.Conf) *rig {
 func (r *rig) write(name, text string) (path string) {
 	r.t.Helper()
 	path = filepath.Join(r.dir, name)
-	check(r.t, os.MkdirAll(filepath.Dir(path), 0o700))
-	check(r.t, os.WriteFile(path, []byte(text), 0o600))
+	testbed.Must(r.t, os.MkdirAll(filepath.Dir(path), 0o700))
+	testbed.Must(r.t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
@@ -98,10 +91,10 @@ func (r *rig) start(name, portKey string, args ...string) *testbed.Process {
 	d, err := testbed.Start(testbed.Command{
 		Name: name, Log: filepath.Join(r.dir, name+".out"), Env: r.env, Argv: append([]string{r.binary, name}, args...),
 	})
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	r.daemons = append(r.daemons, d)
 	r.await(name+" to listen", func() bool {
-		check(r.t, d.Ended())
+		testbed.Must(r.t, d.Ended())
 		conn, err := (&net.Dialer{}).DialContext(r.t.Context(), "tcp", r.addr(portKey))
 		return err == nil && conn.Close() == nil
 	})
@@ -112,7 +105,7 @@ func (r *rig) startZooKeeper() *cluster.State {
 	r.t.Helper()
 	r.start("zookeeper", config.StormZookeeperPort, "--dir", filepath.Join(r.dir, "zookeeper"))
 	state, err := cluster.Connect(r.t.Context(), cluster.ConfigFrom(r.conf), zap.NewNop())
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	r.t.Cleanup(state.Close)
 	return state
 }
@@ -133,7 +126,7 @@ func (r *rig) try(args ...string) (string, error) {
 func (r *rig) run(args ...string) string {
 	r.t.Helper()
 	out, err := r.try(args...)
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	return out
 }
 

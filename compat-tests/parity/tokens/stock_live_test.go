@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/workertoken"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -27,12 +28,12 @@ func TestTokensAreInterchangeableWithStorms(t *testing.T) {
 	for _, service := range workertoken.Services() {
 		info := &storm.WorkerTokenInfo{UserName: "bob", TopologyId: "gust-1-1", SecretVersion: 7, ExpirationTimeMillis: time.Now().Add(time.Hour).UnixMilli()}
 		token, key, err := workertoken.Issue(t.Context(), cluster.Gzip, service, info)
-		check(t, err)
+		testbed.Must(t, err)
 		withoutKey, _, err := workertoken.Issue(t.Context(), cluster.Gzip, service, info)
-		check(t, err)
+		testbed.Must(t, err)
 		batch := state.Batch()
 		batch.AddTokenKey(t.Context(), service, info.TopologyId, info.SecretVersion, key)
-		check(t, batch.Commit(t.Context()))
+		testbed.Must(t, batch.Commit(t.Context()))
 		ask("verify", service, token)
 		ask("verify", service, withoutKey)
 		ask("issue", service, "storm-1-1")
@@ -43,7 +44,7 @@ func TestTokensAreInterchangeableWithStorms(t *testing.T) {
 			t.Errorf("%v: Storm takes gust's token for %q, and one with another key for %q", service, good, bad)
 		}
 		token, err := workertoken.Parse(t.Context(), string(answers[3*i+2]))
-		check(t, err)
+		testbed.Must(t, err)
 		password, user, id, err := workertoken.NewVerifier(state, service, time.Now).Password(token.User)
 		if err != nil || password != token.Password || user != "alice" || id != "storm-1-1" {
 			t.Errorf("%v: gust takes Storm's token for %q of %q, with the right password: %v, %v", service, user, id, password == token.Password, err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/plugintest"
 )
 
@@ -40,11 +41,11 @@ func TestWebServersUseThePlugins(t *testing.T) {
 		{config.LogviewerPort, "/api/v1/daemondownload?file=nimbus.log", "throws", http.StatusUnauthorized},
 	} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.addr(c.port)+c.path, nil)
-		check(t, err)
+		testbed.Must(t, err)
 		request.Header.Set("X-Forwarded-User", c.principal)
 		response, err := (&http.Client{Timeout: patience}).Do(request)
-		check(t, err)
-		check(t, response.Body.Close())
+		testbed.Must(t, err)
+		testbed.Must(t, response.Body.Close())
 		if response.StatusCode != c.want {
 			t.Errorf("%s gets %s for %s, want %d", c.principal, response.Status, c.path, c.want)
 		}

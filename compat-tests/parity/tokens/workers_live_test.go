@@ -43,7 +43,7 @@ func TestWorkersUseTokens(t *testing.T) {
 		config.NimbusCredentialRenewersFreqSecs: int64(1), config.TaskCredentialsPollSecs: int64(1), config.TopologyWorkerChildopts: krb5,
 	})
 	daemon := fmt.Sprintf(`%s useKeyTab=true keyTab=%q principal="storm/localhost" serviceName="storm";`, krb5Module, kdc.Keytab(t, "storm/localhost"))
-	check(t, os.WriteFile(jaas, fmt.Appendf(nil, "StormServer { %s };\nStormClient { %[1]s };\n", daemon), 0o600))
+	testbed.Must(t, os.WriteFile(jaas, fmt.Appendf(nil, "StormServer { %s };\nStormClient { %[1]s };\n", daemon), 0o600))
 	asAlice := config.JavaSecurityAuthLoginConfig + "=" + r.write("alice.conf",
 		fmt.Sprintf(`StormClient { %s useTicketCache=true ticketCache=%q serviceName="storm"; };`, krb5Module, kdc.Cache(t, "alice", "-f", "-A", "-r", "1d")))
 	r.env = append(append(r.env, kdc.Env()...), "STORM_EXT_CLASSPATH_DAEMON="+home.Jar, "STORM_JAR_JVM_OPTS="+krb5+" -XX:TieredStopAtLevel=1")
@@ -67,14 +67,14 @@ func TestWorkersUseTokens(t *testing.T) {
 		t.Errorf("the DRPC call prints %s", out)
 	}
 	ids, err := state.Storms(t.Context())
-	check(t, err)
+	testbed.Must(t, err)
 	echo, idle := ids[0], ids[1]
 	r.checkTickets(echo, asAlice, kdc)
 
 	// Without their keys, the tokens are replaced at once, and a Nimbus that has not seen the old ones refuses them.
 	old := r.credentials(state, idle)
 	for _, id := range ids {
-		check(t, state.RemoveTokenKeys(t.Context(), workertoken.Nimbus, id))
+		testbed.Must(t, state.RemoveTokenKeys(t.Context(), workertoken.Nimbus, id))
 	}
 	r.await("the old token to be replaced", func() bool {
 		return r.credentials(state, idle)["STORM_WORKER_TOKEN_NIMBUS"] != old["STORM_WORKER_TOKEN_NIMBUS"]
@@ -100,7 +100,7 @@ func (r *rig) checkTickets(id, asAlice string, kdc *kdctest.KDC) {
 	logged := func(text string) int {
 		logs, _ := filepath.Glob(filepath.Join(r.dir, "logs", "workers-artifacts", id, "*", "worker.log"))
 		log, err := os.ReadFile(logs[0])
-		check(r.t, err)
+		testbed.Must(r.t, err)
 		return strings.Count(string(log), text)
 	}
 	before := logged("Populating TGT from credentials")
@@ -120,7 +120,7 @@ func (r *rig) checkTickets(id, asAlice string, kdc *kdctest.KDC) {
 func (r *rig) credentials(state *cluster.State, id string) map[string]string {
 	r.t.Helper()
 	stored, err := state.Credentials(r.t.Context(), id)
-	check(r.t, err)
+	testbed.Must(r.t, err)
 	return stored.Creds
 }
 
@@ -128,7 +128,7 @@ func (r *rig) credentials(state *cluster.State, id string) map[string]string {
 func (r *rig) dial(credentials map[string]string, port thriftauth.Port) (*rpc.Client, error) {
 	r.t.Helper()
 	var tokens workertoken.Holder
-	check(r.t, tokens.Set(r.t.Context(), credentials))
+	testbed.Must(r.t, tokens.Set(r.t.Context(), credentials))
 	service, key := workertoken.Nimbus, config.NimbusThriftPort
 	if port == thriftauth.Supervisor {
 		service, key = workertoken.Supervisor, config.SupervisorThriftPort
@@ -155,7 +155,7 @@ func (r *rig) beat(credentials map[string]string, id string) error {
 func (r *rig) checkOwnTopologyOnly(credentials map[string]string, own, other string) {
 	r.t.Helper()
 	for _, port := range []thriftauth.Port{thriftauth.Nimbus, thriftauth.Supervisor} {
-		check(r.t, r.beatAt(port, credentials, own))
+		testbed.Must(r.t, r.beatAt(port, credentials, own))
 		err := r.beatAt(port, credentials, other)
 		if _, denied := errors.AsType[*storm.AuthorizationException](err); !denied {
 			r.t.Errorf("a heartbeat for another topology at port %d returns %v", port, err)

@@ -5,7 +5,6 @@ package doctor
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,22 +20,15 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // start runs a cluster with topologies; each is a main class, a name and entries of its conf.
 func start(t *testing.T, cluster *gustcluster.Site, topologies ...[]string) {
 	t.Helper()
-	must(t, cluster.Start(t.Context()))
+	testbed.Must(t, cluster.Start(t.Context()))
 	for _, args := range topologies {
 		_, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{
 			Main: "org.gust.compat." + args[0], Args: append([]string{args[1], filepath.Join(cluster.Dir, "out")}, args[2:]...),
 		})
-		must(t, err)
+		testbed.Must(t, err)
 	}
 }
 
@@ -69,7 +61,7 @@ func examine(t *testing.T, cluster *gustcluster.Site, flags ...string) (r report
 	t.Helper()
 	cmd := command(t, cluster, append([]string{"doctor", "--daemons", "nimbus,supervisor", "--timeout", "1m"}, flags...)...)
 	r.text, _ = cmd.Output() // the status is part of the result
-	must(t, json.Unmarshal(r.text, &r))
+	testbed.Must(t, json.Unmarshal(r.text, &r))
 	r.status = cmd.ProcessState.ExitCode()
 	return r
 }
@@ -97,7 +89,7 @@ func examineRunning(t *testing.T, cluster *gustcluster.Site) (r report) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	must(t, testbed.Await(ctx, "a worker on its port", 50*time.Millisecond, func() (bool, error) {
+	testbed.Must(t, testbed.Await(ctx, "a worker on its port", 50*time.Millisecond, func() (bool, error) {
 		r = examine(t, cluster, "--no-fields")
 		return r.has(works, "port", "in use by a worker") && !r.has(differs, "", "it has no workers"), nil
 	}))
@@ -110,7 +102,7 @@ func checkFields(t *testing.T, cluster *gustcluster.Site) {
 	_, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{
 		Main: "org.gust.compat.TridentWordCount", Args: []string{"trident", filepath.Join(cluster.Dir, "out"), "topology.workers=1"},
 	})
-	must(t, err)
+	testbed.Must(t, err)
 	r := examine(t, cluster)
 	r.want(t, works, "plain", "count, field counts: lost in a crash; can be kept as a compact map")
 	r.want(t, works, "plain", `gust.state.fields: {"count":["counts"]}`)
@@ -121,7 +113,7 @@ func checkFields(t *testing.T, cluster *gustcluster.Site) {
 		State     map[string]any
 	}
 	out, err := command(t, cluster, "explain", "plain").Output()
-	must(t, err, json.Unmarshal(out, &rows))
+	testbed.Must(t, err, json.Unmarshal(out, &rows))
 	explained := map[string]any{}
 	for _, row := range rows {
 		if row.State != nil {

@@ -19,13 +19,6 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // stock is Apache Storm's Nimbus on the cluster state of a site.
 type stock struct {
 	dir     string
@@ -36,12 +29,12 @@ type stock struct {
 func newStock(t *testing.T, site *nimbustest.Site) *stock {
 	t.Helper()
 	ports, err := testbed.Ports(1)
-	must(t, err)
+	testbed.Must(t, err)
 	s := &stock{dir: t.TempDir(), port: ports[0]}
 	// Storm tells Nimbuses apart by their hosts.
 	conf := fmt.Sprintf("storm.local.hostname: localhost\nstorm.local.dir: %q\nnimbus.thrift.port: %d\nstorm.zookeeper.servers: [%s]\n"+
 		"storm.zookeeper.port: %d\n", s.dir, s.port, nimbustest.Host, site.Conf.Int(config.StormZookeeperPort, 0))
-	must(t, os.WriteFile(filepath.Join(s.dir, "storm.yaml"), []byte(conf), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(s.dir, "storm.yaml"), []byte(conf), 0o600))
 	return s
 }
 
@@ -54,7 +47,7 @@ func (s *stock) start(t *testing.T) *storm.NimbusClient {
 		"-Dlogfile.name=nimbus.log", "-Dlog4j.configurationFile=" + filepath.Join(home, "log4j2", "cluster.xml"),
 		"-cp", filepath.Join(home, "lib", "*") + ":" + s.dir, "org.apache.storm.daemon.nimbus.Nimbus",
 	}})
-	must(t, err)
+	testbed.Must(t, err)
 	s.process = process
 	t.Cleanup(func() {
 		if process.Kill(); t.Failed() {
@@ -63,7 +56,7 @@ func (s *stock) start(t *testing.T) *storm.NimbusClient {
 	})
 	var conn *rpc.Client
 	nimbustest.Until(t, "Storm's Nimbus listens", func() bool {
-		must(t, process.Ended())
+		testbed.Must(t, process.Ended())
 		conn, err = rpc.Dial(t.Context(), fmt.Sprint("127.0.0.1:", s.port), rpc.ClientConfig{CallTimeout: nimbustest.Limit})
 		if err != nil {
 			return false
@@ -110,8 +103,8 @@ func upload(t *testing.T, c *storm.NimbusClient, key, content string) {
 	if _, fresh := errors.AsType[*storm.KeyNotFoundException](err); fresh {
 		session, err = c.BeginCreateBlob(ctx, key, &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}})
 	}
-	must(t, err)
-	must(t, errors.Join(c.UploadBlobChunk(ctx, session, []byte(content)), c.FinishBlobUpload(ctx, session), c.CreateStateInZookeeper(ctx, key)))
+	testbed.Must(t, err)
+	testbed.Must(t, errors.Join(c.UploadBlobChunk(ctx, session, []byte(content)), c.FinishBlobUpload(ctx, session), c.CreateStateInZookeeper(ctx, key)))
 }
 
 // lead submits a topology that needs two replicas, and creates, updates and deletes blobs, which must all reach the standby.
@@ -126,7 +119,7 @@ func lead(t *testing.T, leader *storm.NimbusClient, standbyDir, name string) (id
 	}
 	upload(t, leader, "brief", name)
 	awaitFile(t, standbyDir, "brief", name)
-	must(t, leader.DeleteBlob(t.Context(), "brief"))
+	testbed.Must(t, leader.DeleteBlob(t.Context(), "brief"))
 	awaitFile(t, standbyDir, "brief", "")
 	return id
 }
@@ -169,7 +162,7 @@ func TestStormAndGustShareAnElection(t *testing.T) {
 		return meta.Version
 	}
 	before, standby := version(client), gust.Client(t)
-	must(t, client.Rebalance(t.Context(), "from-gust", &storm.RebalanceOptions{WaitSecs: new(int32), TopologyConfOverrides: new(`{"colour":"green"}`)}))
+	testbed.Must(t, client.Rebalance(t.Context(), "from-gust", &storm.RebalanceOptions{WaitSecs: new(int32), TopologyConfOverrides: new(`{"colour":"green"}`)}))
 	nimbustest.Until(t, "gust has the conf that Storm has rewritten", func() bool {
 		now := version(client)
 		return now != 0 && now != before && now == version(standby)

@@ -46,11 +46,11 @@ func startProduction(t *testing.T) *production {
 	zktest.Need(t)
 	gustcluster.Need(t, testbed.JVMBudget)
 	ensemble, err := zktest.StartEnsemble(t.Context(), t.TempDir())
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(ensemble.Stop)
 	p := &production{}
 	p.ports, err = gustcluster.NewDRPCPorts()
-	must(t, err)
+	testbed.Must(t, err)
 	p.Site = gustcluster.Prepare(t, gustcluster.Options{
 		Dir: t.TempDir(), Ensemble: ensemble, Center: "127.0.0.21", Standbys: map[string]string{second: "127.0.0.22"},
 		Supervisors: map[string]string{supervisor: "localhost"}, Slots: 4,
@@ -68,13 +68,13 @@ func startProduction(t *testing.T) *production {
 				t.Logf("%s:\n%s", log, testbed.Tail(log))
 			}
 		}
-		must(t, p.Stop())
+		testbed.Must(t, p.Stop())
 	})
-	must(t, p.Start(t.Context()))
+	testbed.Must(t, p.Start(t.Context()))
 	p.startDRPC(t)
 	p.steady = p.NewSteady("steady", 1)
-	must(t, p.steady.Submit(t.Context()))
-	must(t, p.JavaSubmit(t.Context(), "org.gust.compat.DrpcLinear", "shout", p.Dir))
+	testbed.Must(t, p.steady.Submit(t.Context()))
+	testbed.Must(t, p.JavaSubmit(t.Context(), "org.gust.compat.DrpcLinear", "shout", p.Dir))
 	return p
 }
 
@@ -86,7 +86,7 @@ func (p *production) startDRPC(t *testing.T) {
 	} else {
 		p.server, err = gustcluster.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", p.ports.Conf("localhost")...)
 	}
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(p.server.Kill)
 }
 
@@ -100,7 +100,7 @@ func (p *production) swap(t *testing.T, name string) {
 		return
 	}
 	p.Daemon(name).Stop()
-	must(t, p.StartDaemon(t.Context(), name))
+	testbed.Must(t, p.StartDaemon(t.Context(), name))
 }
 
 // await retries a step while daemons are still finding each other.
@@ -114,7 +114,7 @@ func await(t *testing.T, what string, try func(context.Context) error) {
 // works checks that both topologies serve, that both Nimbuses have their code, and that the scheduler reports them as placed.
 func (p *production) works(t *testing.T) {
 	t.Helper()
-	must(t, p.steady.Flow(t.Context(), 200, limit))
+	testbed.Must(t, p.steady.Flow(t.Context(), 200, limit))
 	await(t, "a DRPC call", func(ctx context.Context) error {
 		conn, err := rpc.Dial(ctx, fmt.Sprint("127.0.0.1:", p.ports.Calls), rpc.ClientConfig{CallTimeout: 30 * time.Second})
 		if err != nil {
@@ -131,7 +131,7 @@ func (p *production) works(t *testing.T) {
 		// Storm's standby exits if Storm's leader fails its createStateInZookeeper, which can happen during a submit. Operators restart it.
 		if p.Stock[gustcluster.Nimbus] && p.Stock[second] && p.Daemon(second).Ended() != nil {
 			t.Log("restarting Storm's standby")
-			must(t, p.StartDaemon(ctx, second))
+			testbed.Must(t, p.StartDaemon(ctx, second))
 		}
 		return p.Ask(ctx, func(ctx context.Context, nimbus *leader.Nimbus) error {
 			all, err := nimbus.GetTopologySummaries(ctx)
@@ -149,23 +149,24 @@ func TestTakeOverAndHandBack(t *testing.T) {
 	p := startProduction(t)
 	p.works(t)
 	workers, err := p.Workers()
-	must(t, err)
+	testbed.Must(t, err)
 	// The order makes each kind of Nimbus a standby of the other kind, and its successor.
 	for _, name := range []string{second, gustcluster.Nimbus, drpc, supervisor, gustcluster.Nimbus, second, supervisor, drpc} {
 		p.swap(t, name)
 		p.works(t)
 		leading, err := p.Leader(t.Context())
-		must(t, err)
+		testbed.Must(t, err)
 		t.Logf("swapped %s: Storm's daemons are %v, and %s leads", name, p.Stock, leading)
 		now, err := p.Workers()
-		must(t, err)
+		testbed.Must(t, err)
 		if diff := cmp.Diff(workers, now); diff != "" {
 			t.Fatalf("workers have changed with %s (-before +after):\n%s", name, diff)
 		}
 	}
 	tally, err := p.steady.Tally()
-	must(t, err)
-	if must(t, tally.Check()); len(tally.Opens) != 1 || len(tally.Failed) > 0 {
+	testbed.Must(t, err)
+	testbed.Must(t, tally.Check())
+	if len(tally.Opens) != 1 || len(tally.Failed) > 0 {
 		t.Errorf("the spout was opened %d times, and %d tuples failed", len(tally.Opens), len(tally.Failed))
 	}
 }

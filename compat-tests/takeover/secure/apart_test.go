@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
@@ -83,7 +84,7 @@ func (c *cluster) filesApart(w worker, owner string) {
 		layout.Worker(w.id), layout.Topology(w.topologyID), layout.UserFiles(owner), c.logs(w),
 		c.path("local", "blobs"), c.path("local", "nimbus"), c.path("local", "state"), server.MemoryDir(c.path("local", "state")),
 	} {
-		must(c.t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		testbed.Must(c.t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && entry.Type().IsRegular() && open(otherThan(owner), path, os.O_RDONLY) == nil {
 				c.t.Errorf("%s can read %s", otherThan(owner), path)
 			}

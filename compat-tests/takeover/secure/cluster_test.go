@@ -8,7 +8,6 @@ package secure_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -92,13 +91,6 @@ type cluster struct {
 	tickets map[string]string // the ticket cache of each of the two users
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (c *cluster) path(names ...string) string { return filepath.Join(c.dir, filepath.Join(names...)) }
 
 func newCluster(t *testing.T) *cluster {
@@ -117,10 +109,10 @@ func newCluster(t *testing.T) *cluster {
 		JAAS: c.path("keys", "storm.jaas"), Krb5Conf: c.kdc.Conf,
 		Properties: []string{"-Dzookeeper.kerberos.removeHostFromPrincipal=true", "-Dzookeeper.kerberos.removeRealmFromPrincipal=true"},
 	})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(c.zk.Stop)
 	ports, err := testbed.Ports(7)
-	must(t, err)
+	testbed.Must(t, err)
 	c.ports = map[string]int{"nimbus": ports[0], "supervisor": ports[1], "ui": ports[2], "logviewer": ports[3]}
 	conf := strings.NewReplacer("DIR", c.dir, "AUTH", "org.apache.storm.security.auth", "KRB5", "-Djava.security.krb5.conf="+c.kdc.Conf,
 		"SMALL", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1").Replace(stormYAML)
@@ -137,7 +129,7 @@ func newCluster(t *testing.T) *cluster {
 func (c *cluster) write(text string, names ...string) {
 	c.t.Helper()
 	path := c.path(names...)
-	must(c.t, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644))
+	testbed.Must(c.t, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644))
 }
 
 // install copies Storm and gust to where all users can reach them, and makes the directories of the service account.
@@ -145,7 +137,7 @@ func (c *cluster) install() {
 	c.t.Helper()
 	home, err := testbed.Stock()
 	binary, err2 := testbed.Binary()
-	must(c.t, err, err2)
+	testbed.Must(c.t, err, err2)
 	launcher := os.Getenv("GUST_WORKER_LAUNCHER")
 	if launcher == "" {
 		launcher = c.build("./launcher")
@@ -201,7 +193,7 @@ func (c *cluster) stop() {
 			}
 		}
 	}
-	must(c.t, testbed.Sweep(c.dir), os.RemoveAll(server.MemoryDir(c.path("local", "state"))))
+	testbed.Must(c.t, testbed.Sweep(c.dir), os.RemoveAll(server.MemoryDir(c.path("local", "state"))))
 }
 
 // as returns a command line that runs as a user of the machine.
@@ -213,7 +205,7 @@ func as(user string, argv ...string) []string {
 func (c *cluster) startStock(name, class string) {
 	c.t.Helper()
 	conf, err := os.ReadFile(c.path("home", "conf", "storm.yaml"))
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	_, options, _ := strings.Cut(string(conf), "\n"+name+`.childopts: "`)
 	options, _, _ = strings.Cut(options, `"`)
 	c.start(name, "stock-"+name, as(service, slices.Concat([]string{"java"}, strings.Fields(options), []string{
@@ -233,10 +225,10 @@ func (c *cluster) start(name, title string, argv []string) {
 		Name: title, Log: c.path(title + ".out"), Dir: c.dir, Argv: append([]string{"sh", "-c", `umask 022; exec "$@"`, "sh"}, argv...),
 		Env: []string{"STORM_HOME=" + c.path("home"), "STORM_CONF_DIR=" + c.path("home", "conf"), "HOME=" + c.dir},
 	})
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	c.daemons[name] = p
 	c.await(title+" to listen", func() bool {
-		must(c.t, p.Ended())
+		testbed.Must(c.t, p.Ended())
 		conn, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", c.ports[name]))
 		return err == nil && conn.Close() == nil
 	})
@@ -272,7 +264,7 @@ func (c *cluster) run(env []string, argv ...string) (string, error) {
 
 func (c *cluster) ok(out string, err error) string {
 	c.t.Helper()
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	return out
 }
 
@@ -285,6 +277,6 @@ func (c *cluster) await(what string, holds func() bool) {
 func (c *cluster) account(name string) *osuser.Account {
 	c.t.Helper()
 	user, err := osuser.Lookup(name)
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	return user
 }

@@ -12,6 +12,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // sharing gives the first user's topologies a listed user, a group and a read-only user. The account sync is in nogroup.
@@ -86,7 +88,7 @@ func differences() []difference {
 func (c *cluster) compare(stock, gust table) {
 	c.t.Helper()
 	manual, err := os.ReadFile("../../../docs/operate/authorization.md")
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	want := maps.Clone(stock)
 	for _, d := range differences() {
 		if !strings.Contains(string(manual), "\n| "+d.subject+" |") {

@@ -37,7 +37,7 @@ func TestTakeOverASecureCluster(t *testing.T) {
 
 	c.kdc.Stop()
 	killed := c.workers(shared)[0]
-	must(t, testbed.Kill(killed.pid))
+	testbed.Must(t, testbed.Kill(killed.pid))
 	c.await("a new worker", func() bool {
 		now := c.workers(shared)
 		return len(now) == shared.workers && !slices.Contains(now, killed)
@@ -76,7 +76,7 @@ func (c *cluster) takeOver(topologies ...topology) {
 		}
 	}
 	conf, err := os.ReadFile(c.path("home", "conf", "storm.yaml"))
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	c.write(string(conf)+"gust.supervisor.worker.users: ["+first+", "+second+"]\n", "home", "conf", "storm.yaml")
 	c.ok(c.asRoot("gust", "doctor"))
 
@@ -160,9 +160,9 @@ func (c *cluster) goBack(t topology) {
 	c.daemons["supervisor"].Stop()
 	c.ok(c.asRoot("storm", "kill_workers"))
 	for _, dir := range []string{"supervisor", "workers", "workers-users"} {
-		must(c.t, os.RemoveAll(c.path("local", dir)))
+		testbed.Must(c.t, os.RemoveAll(c.path("local", dir)))
 	}
-	must(c.t, os.Rename(c.path("logs", "workers-artifacts"), c.path("logs", "earlier-artifacts")))
+	testbed.Must(c.t, os.Rename(c.path("logs", "workers-artifacts"), c.path("logs", "earlier-artifacts")))
 	c.startStock("supervisor", "org.apache.storm.daemon.supervisor.Supervisor")
 	c.flows("under Storm's supervisor again", t)
 	c.runAsOwners(t)

@@ -42,7 +42,7 @@ func (c *cluster) java(user string, conf map[string]any, args ...string) string 
 	var options []string
 	for key, value := range conf {
 		text, err := json.Marshal(value)
-		must(c.t, err)
+		testbed.Must(c.t, err)
 		options = append(options, url.QueryEscape(key+"="+string(text)))
 	}
 	return c.ok(c.run(nil, append([]string{
@@ -105,7 +105,7 @@ func (c *cluster) flows(when string, topologies ...topology) {
 func (c *cluster) workers(topologies ...topology) (found []worker) {
 	c.t.Helper()
 	pids, err := testbed.Of(c.dir)
-	must(c.t, err)
+	testbed.Must(c.t, err)
 	slices.Sort(pids)
 	for _, pid := range pids {
 		argv := testbed.Argv(pid)

@@ -39,7 +39,7 @@ func TestStoredCheckpoints(t *testing.T) {
 func todaysSource(t *testing.T) string {
 	t.Helper()
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	testbed.Input(filepath.Join(root, "dataflow"))
 	testbed.Input(filepath.Join(root, "program"))
 	return root
@@ -54,7 +54,7 @@ func finishJob(t *testing.T, job, dir string) {
 	t.Helper()
 	stopped := filepath.Join(dir, "stopped")
 	writeEvents(t, stopped, 1)
-	check(t, jobCommand(t, job, stopped, "--state-dir", "state").Run())
+	testbed.Must(t, jobCommand(t, job, stopped, "--state-dir", "state").Run())
 	want := results(t, filepath.Join(dir, "whole"))
 	if diff := cmp.Diff(want, results(t, stopped)); diff != "" {
 		t.Errorf("the results differ from those of the release's uninterrupted run:\n%s", diff)
@@ -78,15 +78,15 @@ func recordJob(t *testing.T, job, dir string) {
 	stopped := filepath.Join(dir, "stopped")
 	writeEvents(t, whole, 0)
 	writeEvents(t, whole, 1)
-	check(t, jobCommand(t, job, whole).Run())
+	testbed.Must(t, jobCommand(t, job, whole).Run())
 
 	writeEvents(t, stopped, 0)
 	cmd := jobCommand(t, job, stopped, "--state-dir", "state")
 	cmd.Env = append(cmd.Environ(), "UPGRADE_WATCH=1")
-	check(t, cmd.Start())
+	testbed.Must(t, cmd.Start())
 	await(t, "a checkpoint after the first file", func() (bool, error) { return len(results(t, stopped)) >= eventsPerFile, nil })
-	check(t, cmd.Process.Kill()) // A clean stop would add a checkpoint without a transaction of the sink.
-	_ = cmd.Wait()               // it reports the kill
+	testbed.Must(t, cmd.Process.Kill()) // A clean stop would add a checkpoint without a transaction of the sink.
+	_ = cmd.Wait()                      // it reports the kill
 	if lines := results(t, stopped); len(lines) != eventsPerFile {
 		t.Fatalf("the checkpoint lacks the windows and timers that have fired already: %q", lines)
 	}
@@ -109,17 +109,17 @@ func writeEvents(t *testing.T, dir string, file int) {
 		text = fmt.Appendf(text, `{"Key": "key-%d", "Second": %d}`+"\n", i%5, 6000+i)
 	}
 	in := filepath.Join(dir, "in")
-	check(t, os.MkdirAll(in, 0o700), os.WriteFile(filepath.Join(in, fmt.Sprint(file, ".jsonl")), text, 0o600))
+	testbed.Must(t, os.MkdirAll(in, 0o700), os.WriteFile(filepath.Join(in, fmt.Sprint(file, ".jsonl")), text, 0o600))
 }
 
 // results returns the sorted lines that the job has committed.
 func results(t *testing.T, dir string) (lines []string) {
 	t.Helper()
 	parts, err := filepath.Glob(filepath.Join(dir, "out", "part-*"))
-	check(t, err)
+	testbed.Must(t, err)
 	for _, part := range parts {
 		text, err := os.ReadFile(part)
-		check(t, err)
+		testbed.Must(t, err)
 		lines = slices.AppendSeq(lines, strings.Lines(string(text)))
 	}
 	slices.Sort(lines)

@@ -31,7 +31,7 @@ func recordEnsemble(t *testing.T, dir, binary string) {
 	t.Helper()
 	startMembers(t, dir, binary, memberHosts...)
 	_, err := connectToMember(t, memberHosts[0]).Create(storedZnode, nil, 0, zk.WorldACL(zk.PermAll))
-	check(t, err)
+	testbed.Must(t, err)
 	for _, host := range memberHosts {
 		expectStoredZnode(t, host)
 	}
@@ -44,10 +44,10 @@ func startMembers(t *testing.T, dir, binary string, hosts ...string) {
 	jars := testbed.NeedPart(t, "build/apache-zookeeper", "make zookeeper")
 	testbed.JVMs(t, len(hosts))
 	servers, err := json.Marshal(memberHosts)
-	check(t, err)
+	testbed.Must(t, err)
 	for _, host := range hosts {
 		local := filepath.Join(dir, "ensemble", host)
-		check(t, os.MkdirAll(local, 0o700))
+		testbed.Must(t, os.MkdirAll(local, 0o700))
 		member, err := testbed.Start(testbed.Command{
 			Name: host, Log: local + ".log", Env: []string{"GUST_ZOOKEEPER=" + jars, "STORM_CONF_DIR=" + local},
 			Argv: []string{
@@ -55,7 +55,7 @@ func startMembers(t *testing.T, dir, binary string, hosts ...string) {
 				"-c", "storm.log.dir=" + local, "-c", fmt.Sprint("storm.zookeeper.port=", ensemblePort), "-c", "gust.metrics.zookeeper.port=-1",
 			},
 		})
-		check(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(func() {
 			member.Kill()
 			if t.Failed() {
@@ -69,7 +69,7 @@ func startMembers(t *testing.T, dir, binary string, hosts ...string) {
 func connectToMember(t *testing.T, host string) *zk.Conn {
 	t.Helper()
 	conn, _, err := zk.Connect([]string{fmt.Sprint(host, ":", ensemblePort)}, 40*time.Second, zk.WithLogger(zap.NewStdLog(zap.NewNop())))
-	check(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(conn.Close)
 	await(t, "a session with "+host, func() (bool, error) { return conn.State() == zk.StateHasSession, nil })
 	return conn

@@ -45,7 +45,7 @@ func TestIntroducedSitesKeepTheirRights(t *testing.T) {
 	south := site("south", firstPort+800, nil)
 	for _, s := range []*gustcluster.Site{east, west, south} {
 		token, err := command(t, hub, "", "site", "invite", "--address", fmt.Sprint("127.0.0.1:", firstPort+500))
-		check(t, err)
+		testbed.Must(t, err)
 		run(t, s, "site", "join", regexp.MustCompile(`gust1-\S+`).FindString(token), "--address", fmt.Sprint("127.0.0.1:", s.FirstPort-20))
 	}
 	awaitOutput(t, west, "may: run", "site", "grant", "east", "run")
@@ -54,13 +54,13 @@ func TestIntroducedSitesKeepTheirRights(t *testing.T) {
 	run(t, east, "stream", "create", "trades", "symbol:string", "price:float")
 	run(t, east, "stream", "grant", "trades", "south")
 	_, err := command(t, east, rows, "stream", "publish", "trades")
-	check(t, err)
+	testbed.Must(t, err)
 	awaitOutput(t, south, rows, "stream", "tail", "east/trades", "--json")
 
 	upgrade := func(s *gustcluster.Site, daemons ...string) {
 		s.Binary = today
 		for _, name := range daemons {
-			check(t, s.Kill(name), s.StartDaemon(t.Context(), name))
+			testbed.Must(t, s.Kill(name), s.StartDaemon(t.Context(), name))
 		}
 	}
 	upgrade(east, gustcluster.Gateway)
@@ -82,12 +82,12 @@ func TestIntroducedSitesKeepTheirRights(t *testing.T) {
 	awaitOutput(t, west, "not accepted", "site", "ls")
 	awaitOutput(t, west, "go with it: south.", "site", "rm", "hub", "--dry-run")
 	shown, err := command(t, south, "", "site", "ls")
-	check(t, err)
+	testbed.Must(t, err)
 	run(t, west, "site", "accept", "south", regexp.MustCompile(`[0-9a-f]{32}`).FindString(shown))
 	run(t, west, "site", "grant", "south", "run")
 
 	token, err := command(t, west, "", "site", "invite", "--name", "north")
-	check(t, err)
+	testbed.Must(t, err)
 	awaitOutput(t, west, "north", "site", "invitations")
 	awaitOutput(t, west, "is withdrawn", "site", "invitations", "--withdraw", regexp.MustCompile(`gust1-\S+`).FindString(token))
 }

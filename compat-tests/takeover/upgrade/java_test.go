@@ -21,7 +21,7 @@ func TestStoredJavaState(t *testing.T) {
 		t.Helper()
 		s, out := startJavaSite(t, filepath.Join(dir, "java"), today, 1)
 		out.expectValues(t, "values", "empty")
-		check(t, s.KillTopology(t.Context(), "values"))
+		testbed.Must(t, s.KillTopology(t.Context(), "values"))
 
 		exports := filepath.Join(dir, "exports")
 		run(t, s, "state", "exports", exports, "--verify")
@@ -37,13 +37,13 @@ func recordJavaState(t *testing.T, dir, binary string) {
 	s, out := startJavaSite(t, filepath.Join(dir, "java"), binary, 1)
 	jar := filepath.Join(dir, "values.jar")
 	compile(t, "testdata/Values.java", jar)
-	check(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
 	run(t, s, "storm", "jar", jar, "Values", "values")
 	out.expectValues(t, "values", "complete")
 	for range 2 {
 		run(t, s, "state", "export", "values", filepath.Join(dir, "exports"))
 	}
-	check(t, s.Crash())
+	testbed.Must(t, s.Crash())
 }
 
 // compile makes a JAR of one source file.
@@ -62,14 +62,14 @@ func startJavaSite(t *testing.T, dir, binary string, workers int) (*gustcluster.
 	original := testbed.Need(t, testbed.Home)
 	home, out := t.TempDir(), newNotes(t)
 	execute(t, "cp", "-RL", original+"/.", home)
-	check(t, os.RemoveAll(filepath.Join(home, "extlib", "gust-state.jar")))
+	testbed.Must(t, os.RemoveAll(filepath.Join(home, "extlib", "gust-state.jar")))
 	t.Setenv("GUST_STORM_HOME", home)
 	t.Setenv("STORM_HOME", home)
 	s := open(t, gustcluster.Options{
 		Dir: dir, Binary: binary, FirstPort: firstPort + 300, Slots: workers, Supervisors: map[string]string{"one": "localhost"},
 		More: []string{"gust.worker.cds.enabled: false"}, // a class-data archive is large, and only a cache
 	})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	return s, out
 }
 

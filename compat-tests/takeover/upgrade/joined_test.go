@@ -44,7 +44,7 @@ func TestStoredMirrorsAndPeers(t *testing.T) {
 	eachArchiveSince(t, "0.4.0", func(t *testing.T, dir string) {
 		t.Helper()
 		j := newJoined(t, dir, today)
-		check(t, j.north.Start(t.Context()))
+		testbed.Must(t, j.north.Start(t.Context()))
 		j.startGateway(t, standbyGateway, standbyHost)
 		awaitOutput(t, j.north, oneReplica, "site", "ls")
 		awaitOutput(t, j.north, rows, "stream", "tail", "trades", "--json")
@@ -100,10 +100,10 @@ func recordMirrors(t *testing.T, dir, binary string) {
 	awaitOutput(t, j.north, oneReplica, "site", "ls")
 	run(t, j.north, "stream", "create", "trades", "symbol:string", "price:float")
 	_, err := command(t, j.north, rows, "stream", "publish", "trades")
-	check(t, err, j.south.Crash())
+	testbed.Must(t, err, j.south.Crash())
 	j.out.emit(t, "sent", numbers)
 	awaitOutput(t, j.north, "in sync", "site", "ls")
-	check(t, j.north.Crash())
+	testbed.Must(t, j.north.Crash())
 }
 
 // join starts two new sites, without the standby gateway, and lets north run its topologies in south.
@@ -113,7 +113,7 @@ func join(t *testing.T, dir, binary string) joined {
 		writeLastingIdentity(t, filepath.Join(dir, "keys"), name)
 	}
 	j := newJoined(t, dir, binary)
-	check(t, j.north.Start(t.Context()))
+	testbed.Must(t, j.north.Start(t.Context()))
 	j.startGateway(t, gustcluster.Gateway, activeHost)
 	start(t, j.south)
 	var invitation string
@@ -156,9 +156,9 @@ func newJoined(t *testing.T, dir, binary string) joined {
 func (j joined) startGateway(t *testing.T, name, host string) {
 	t.Helper()
 	j.north.MoreOf[name] = []string{"storm.local.hostname: " + host}
-	check(t, j.north.WriteConfOf(name))
+	testbed.Must(t, j.north.WriteConfOf(name))
 	_, err := j.north.LaunchCommand(name, []string{j.north.Binary, gustcluster.Gateway, "--bind", host})
-	check(t, err)
+	testbed.Must(t, err)
 }
 
 // writeLastingIdentity writes a key and a certificate that is valid on any day. An archive needs that, because each site's cluster state
@@ -166,17 +166,17 @@ func (j joined) startGateway(t *testing.T, name, host string) {
 func writeLastingIdentity(t *testing.T, dir, name string) {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)
-	check(t, err)
+	testbed.Must(t, err)
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
 		NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	check(t, err)
+	testbed.Must(t, err)
 	key, err := x509.MarshalPKCS8PrivateKey(private)
-	check(t, err, os.MkdirAll(dir, 0o700))
+	testbed.Must(t, err, os.MkdirAll(dir, 0o700))
 	certificateFile, keyFile := sites.Files(dir, name)
-	check(t, os.WriteFile(certificateFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), 0o600))
-	check(t, os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600))
+	testbed.Must(t, os.WriteFile(certificateFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), 0o600))
+	testbed.Must(t, os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600))
 }

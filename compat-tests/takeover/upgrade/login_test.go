@@ -26,7 +26,7 @@ func TestUpgradeUnderAZooKeeperLogin(t *testing.T) {
 		"storm.zookeeper.auth.scheme: digest", `storm.zookeeper.auth.payload: "daemons:sesame"`,
 		"gust.zookeeper.login.required: true", // which the release ignores
 	}})
-	check(t, s.Start(ctx))
+	testbed.Must(t, s.Start(ctx))
 	run(t, s, "submit", "testdata/numbers.yaml")
 	out.emit(t, "stored", 10)
 	out.await(t, "kept", 10)
@@ -34,31 +34,33 @@ func TestUpgradeUnderAZooKeeperLogin(t *testing.T) {
 	s.Binary = today
 	for _, daemon := range []string{gustcluster.ZooKeeper, gustcluster.Nimbus, "one"} {
 		s.Daemon(daemon).Stop()
-		check(t, s.StartDaemon(ctx, daemon))
+		testbed.Must(t, s.StartDaemon(ctx, daemon))
 	}
 	out.emit(t, "stored", 20)
 	out.await(t, "kept", 20)
 	workers, err := s.Workers()
-	if check(t, err); len(workers) != 1 {
+	testbed.Must(t, err)
+	if len(workers) != 1 {
 		t.Fatalf("the workers are %v", workers)
 	}
-	check(t, os.Remove(filepath.Join(string(out), "stored.limit")), os.Remove(filepath.Join(string(out), "kept")), workers[0].Kill())
+	testbed.Must(t, os.Remove(filepath.Join(string(out), "stored.limit")), os.Remove(filepath.Join(string(out), "kept")), workers[0].Kill())
 	out.await(t, "kept", 20)
 
-	check(t, s.KillTopology(ctx, "numbers"))
+	testbed.Must(t, s.KillTopology(ctx, "numbers"))
 	await(t, "the old worker to end", func() (bool, error) {
 		workers, err := s.Workers()
 		return len(workers) == 0, err
 	})
-	check(t, os.Remove(filepath.Join(string(out), "kept")))
+	testbed.Must(t, os.Remove(filepath.Join(string(out), "kept")))
 	run(t, s, "submit", "testdata/numbers.yaml")
 	out.await(t, "kept", 20)
 	id, err := s.TopologyID(ctx, "numbers")
 	conn, err2 := cluster.Dial(ctx, cluster.Config{Servers: s.ZooKeeperServers(), ConnectTimeout: limit, Scheme: "digest", Auth: []byte("daemons:sesame")})
-	check(t, err, err2)
+	testbed.Must(t, err, err2)
 	defer conn.Close()
 	acl, _, err := conn.GetACL("/storm/assignments/" + id)
-	if check(t, err); len(acl) != 2 || acl[0].ID == acl[1].ID {
+	testbed.Must(t, err)
+	if len(acl) != 2 || acl[0].ID == acl[1].ID {
 		t.Errorf("a new topology has no login of its own: %v", acl)
 	}
 }

@@ -27,7 +27,7 @@ func TestStoredOperations(t *testing.T) {
 		awaitOutput(t, s, drainedHost, "drain")
 
 		// The rollback needs the files of the first version, and the rename that the second has made.
-		check(t, os.Remove(filepath.Join(string(out), "kept")))
+		testbed.Must(t, os.Remove(filepath.Join(string(out), "kept")))
 		run(t, s, "rollback", "numbers")
 		out.await(t, "kept", numbers)
 		awaitOutput(t, s, "renamed: renamed to keep", "history", "numbers", "--json")
@@ -46,10 +46,10 @@ func recordOperations(t *testing.T, dir, binary string) {
 
 	first, err := os.ReadFile("testdata/numbers.yaml")
 	second := filepath.Join(t.TempDir(), "numbers.yaml")
-	check(t, err, os.WriteFile(second, []byte(strings.Replace(string(first), "id: keep", "id: renamed", 1)), 0o600))
+	testbed.Must(t, err, os.WriteFile(second, []byte(strings.Replace(string(first), "id: keep", "id: renamed", 1)), 0o600))
 	run(t, s, "submit", second, "--update", "--rename", "keep=renamed", "-c", "gust.update.healthy.secs=1", "-c", "gust.state.shards=2")
 	run(t, s, "autoscale", "numbers", "sink", "--max", "7")
-	check(t, s.Crash())
+	testbed.Must(t, s.Crash())
 }
 
 func startOperatedSite(t *testing.T, dir, binary string) (*gustcluster.Site, notes) {
@@ -59,6 +59,6 @@ func startOperatedSite(t *testing.T, dir, binary string) (*gustcluster.Site, not
 		Dir: filepath.Join(dir, "operated"), Binary: binary, FirstPort: firstPort + 400, Slots: 1,
 		Supervisors: map[string]string{"one": "localhost", "two": "127.0.0.2", "three": drainedHost},
 	})
-	check(t, s.Start(t.Context()))
+	testbed.Must(t, s.Start(t.Context()))
 	return s, out
 }

@@ -5,7 +5,6 @@
 package upgrade
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,13 +21,6 @@ import (
 // limit bounds each wait on a busy machine.
 const limit = 2 * time.Minute
 
-func check(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func await(t *testing.T, what string, holds func() (bool, error)) {
 	t.Helper()
 	testbed.Poll{Limit: limit, Every: 100 * time.Millisecond}.Check(t, what, holds)
@@ -40,8 +32,8 @@ func open(t *testing.T, o gustcluster.Options) *gustcluster.Site {
 	o.JVMs, o.MoreOf = 1, map[string][]string{}
 	for name := range o.Supervisors {
 		memory, err := os.MkdirTemp("/dev/shm", "gust-upgrade-") //nolint:usetesting // it must be on a tmpfs
-		check(t, err)
-		t.Cleanup(func() { check(t, os.RemoveAll(memory)) })
+		testbed.Must(t, err)
+		t.Cleanup(func() { testbed.Must(t, os.RemoveAll(memory)) })
 		o.MoreOf[name] = []string{"gust.state.dir: " + memory}
 	}
 	s := gustcluster.Prepare(t, o)
@@ -75,7 +67,7 @@ func command(t *testing.T, s *gustcluster.Site, input string, args ...string) (s
 func run(t *testing.T, s *gustcluster.Site, args ...string) {
 	t.Helper()
 	_, err := command(t, s, "", args...)
-	check(t, err)
+	testbed.Must(t, err)
 }
 
 // awaitOutput repeats a command until it prints a text.
@@ -109,7 +101,7 @@ type notes string
 func newNotes(t *testing.T) notes {
 	t.Helper()
 	root, err := testbed.Root()
-	check(t, err)
+	testbed.Must(t, err)
 	testbed.Input(root + "/stateapi/python")
 	children := testbed.NeedMultilang(t)
 	dir := t.TempDir()
@@ -121,7 +113,7 @@ func newNotes(t *testing.T) notes {
 // emit lets a spout emit the numbers below count, and waits until all are acked.
 func (n notes) emit(t *testing.T, spout string, count int) {
 	t.Helper()
-	check(t, os.WriteFile(filepath.Join(string(n), spout+".limit"), []byte(strconv.Itoa(count)), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(string(n), spout+".limit"), []byte(strconv.Itoa(count)), 0o600))
 	n.await(t, spout, count)
 }
 

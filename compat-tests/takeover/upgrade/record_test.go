@@ -47,7 +47,7 @@ func newWorld(t *testing.T, dir, binary string) world {
 	t.Helper()
 	w, keys, names := world{out: newNotes(t)}, t.TempDir(), []string{"eu", "us", "asia"}
 	for _, name := range names {
-		check(t, sites.NewIdentity(keys, name))
+		testbed.Must(t, sites.NewIdentity(keys, name))
 	}
 	base := func(i int) int { return firstPort + 100*i }
 	for i, s := range []**gustcluster.Site{&w.eu, &w.us, &w.asia} {
@@ -74,7 +74,7 @@ func newWorld(t *testing.T, dir, binary string) world {
 func start(t *testing.T, all ...*gustcluster.Site) {
 	t.Helper()
 	for _, s := range all {
-		check(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
+		testbed.Must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), gustcluster.Gateway))
 	}
 }
 
@@ -85,7 +85,7 @@ func record(t *testing.T, archive string) {
 		t.Fatalf("%s exists, and the data of a release is never written again", archive)
 	}
 	released, err := testbed.Released()
-	check(t, err)
+	testbed.Must(t, err)
 	ctx, dir := t.Context(), t.TempDir()
 	t.Run("mirrors", func(t *testing.T) { recordMirrors(t, dir, released) })
 	t.Run("export of sites", func(t *testing.T) { recordExportOfSites(t, dir, released) })
@@ -103,37 +103,37 @@ func record(t *testing.T, archive string) {
 	m := manifest{Supervisors: map[string]string{}}
 	run(t, w.eu, "submit", "testdata/numbers.yaml", "--name", "killed", "--inactive")
 	m.Killed, err = w.eu.TopologyID(ctx, "killed")
-	check(t, err, w.eu.KillTopology(ctx, "killed"))
+	testbed.Must(t, err, w.eu.KillTopology(ctx, "killed"))
 
 	run(t, w.eu, "submit", "testdata/numbers.yaml", "-c", `gust.topology.sites={"keep": "asia", "sink": "us"}`, "-c", "gust.state.standby=wait",
 		"-c", `gust.topology.trusted.sites=[]`)
 	topology := w.eu.NewSteady("numbers", 1)
 	topology.ID, err = w.eu.TopologyID(ctx, topology.Name)
-	check(t, err)
+	testbed.Must(t, err)
 	m.Facts, err = topology.Acknowledge(ctx)
-	check(t, err)
+	testbed.Must(t, err)
 	w.out.emit(t, "stored", numbers)
 	w.out.await(t, "kept", numbers)
 	awaitOutput(t, w.eu, "of the states of 1 of 1 tasks", "site", "ls")
 	workers, err := w.asia.Workers()
-	check(t, err)
+	testbed.Must(t, err)
 	m.Primary = workers[0].Supervisor
 	for name := range w.asia.Supervisors {
 		m.Supervisors[name], err = w.asia.SupervisorID(name)
-		check(t, err)
+		testbed.Must(t, err)
 	}
 
 	run(t, w.eu, "stream", "create", "trades", "symbol:string", "price:float")
 	run(t, w.eu, "stream", "grant", "trades", "us", "--fields", "symbol")
 	_, err = command(t, w.eu, rows, "stream", "publish", "trades")
-	check(t, err)
+	testbed.Must(t, err)
 
-	check(t, w.us.Crash()) // so that these numbers stay in the buffer of eu's gateway
+	testbed.Must(t, w.us.Crash()) // so that these numbers stay in the buffer of eu's gateway
 	w.out.emit(t, "sent", numbers)
-	check(t, w.eu.Crash(), w.asia.Crash())
+	testbed.Must(t, w.eu.Crash(), w.asia.Crash())
 
 	text, err := json.MarshalIndent(m, "", "  ")
-	check(t, err, os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o600))
+	testbed.Must(t, err, os.WriteFile(filepath.Join(dir, "manifest.json"), text, 0o600))
 	// The process ids of workers mean nothing on another machine, and symbolic links lead to this one's directories. An arena is a
 	// huge sparse file that stands for memory, and is built again from the journal and the snapshot. The reserve of the mirrors is random
 	// bytes that only hold space.
@@ -145,7 +145,7 @@ func record(t *testing.T, archive string) {
 func absolute(t *testing.T, path string) string {
 	t.Helper()
 	path, err := filepath.Abs(path)
-	check(t, err)
+	testbed.Must(t, err)
 	return path
 }
 

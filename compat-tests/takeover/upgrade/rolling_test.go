@@ -29,21 +29,22 @@ func rollFrom(t *testing.T, released string) {
 	today := testbed.Gust(t)
 	ctx, out := t.Context(), newNotes(t)
 	s := open(t, gustcluster.Options{Dir: t.TempDir(), Binary: released, Slots: 1, Supervisors: map[string]string{"one": "localhost", "two": "127.0.0.2"}})
-	check(t, s.Start(ctx))
+	testbed.Must(t, s.Start(ctx))
 	run(t, s, "submit", "testdata/numbers.yaml")
 	steady := s.NewSteady("steady", 1)
-	check(t, steady.Submit(ctx))
+	testbed.Must(t, steady.Submit(ctx))
 	count := 0
 	flows := func() {
 		count += 10
 		out.emit(t, "stored", count)
 		out.await(t, "kept", count)
-		check(t, steady.Flow(ctx, 50, limit))
+		testbed.Must(t, steady.Flow(ctx, 50, limit))
 	}
 	flows()
 	facts, err := steady.Acknowledge(ctx)
 	workers, err2 := s.Workers()
-	if check(t, err, err2); len(workers) != 2 {
+	testbed.Must(t, err, err2)
+	if len(workers) != 2 {
 		t.Fatalf("the workers are %v", workers)
 	}
 
@@ -51,22 +52,23 @@ func rollFrom(t *testing.T, released string) {
 	for _, daemon := range []string{gustcluster.ZooKeeper, "one", gustcluster.Nimbus, "two"} { // so each version meets the other in both roles
 		t.Log("replacing", daemon)
 		s.Daemon(daemon).Stop()
-		check(t, s.StartDaemon(ctx, daemon))
+		testbed.Must(t, s.StartDaemon(ctx, daemon))
 		flows()
 		now, err := s.Workers()
-		if check(t, err); !slices.Equal(now, workers) {
+		testbed.Must(t, err)
+		if !slices.Equal(now, workers) {
 			t.Fatalf("the workers were %v and are %v", workers, now)
 		}
 	}
 	after, err := s.Facts(ctx, steady.Name, gustcluster.UsersBlob)
 	tally, err2 := steady.Tally()
-	check(t, err, err2)
-	check(t, tally.Check())
+	testbed.Must(t, err, err2)
+	testbed.Must(t, tally.Check())
 	if diff := cmp.Diff(facts, after); diff != "" {
 		t.Errorf("what the release had acknowledged has changed:\n%s", diff)
 	}
 
 	goWorker := workers[slices.IndexFunc(workers, func(w gustcluster.Worker) bool { return w.Topology != steady.ID })]
-	check(t, os.Remove(filepath.Join(string(out), "stored.limit")), os.Remove(filepath.Join(string(out), "kept")), goWorker.Kill())
+	testbed.Must(t, os.Remove(filepath.Join(string(out), "stored.limit")), os.Remove(filepath.Join(string(out), "kept")), goWorker.Kill())
 	out.await(t, "kept", count)
 }

@@ -35,12 +35,12 @@ func TestStoredData(t *testing.T) {
 		start(t, w.eu, w.us, w.asia)
 		t.Run("cluster state", func(t *testing.T) {
 			facts, err := w.eu.Facts(t.Context(), "numbers", gustcluster.UsersBlob)
-			check(t, err)
+			testbed.Must(t, err)
 			if diff := cmp.Diff(m.Facts, facts); diff != "" {
 				t.Error(diff)
 			}
 		})
-		t.Run("blobs", func(t *testing.T) { check(t, w.eu.Ask(t.Context(), hasUsersBlob(t))) })
+		t.Run("blobs", func(t *testing.T) { testbed.Must(t, w.eu.Ask(t.Context(), hasUsersBlob(t))) })
 		t.Run("local state", func(t *testing.T) { checkLocalState(t, w, m) })
 		t.Run("keyed state", func(t *testing.T) { w.out.await(t, "kept", numbers) })
 		t.Run("gateway buffer", func(t *testing.T) { w.out.await(t, "received", numbers) })
@@ -70,7 +70,7 @@ func eachArchive(t *testing.T, test func(*testing.T, world, manifest)) {
 		t.Helper()
 		var m manifest
 		text, err := os.ReadFile(filepath.Join(dir, "manifest.json"))
-		check(t, err, json.Unmarshal(text, &m))
+		testbed.Must(t, err, json.Unmarshal(text, &m))
 		test(t, newWorld(t, dir, today), m)
 	})
 }
@@ -117,7 +117,7 @@ func checkLocalState(t *testing.T, w world, m manifest) {
 			t.Errorf("supervisor %s had the id %s and is listed as %v, %v", name, id, summary, err)
 		}
 	}
-	check(t, w.eu.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+	testbed.Must(t, w.eu.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
 		history, err := nimbus.GetTopologyHistory(ctx, "")
 		if err == nil && !slices.Contains(history.TopoIds, m.Killed) {
 			t.Errorf("the history has %v, without %s", history.TopoIds, m.Killed)

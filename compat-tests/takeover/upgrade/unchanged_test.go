@@ -37,14 +37,14 @@ func recordUnchanged(t *testing.T, dir, binary string) {
 	s, out := startJavaSite(t, filepath.Join(dir, "unchanged"), binary, 2)
 	jar := filepath.Join(t.TempDir(), "unchanged.jar")
 	compile(t, "testdata/Unchanged.java", jar)
-	check(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(string(out), "write"), nil, 0o600))
 	run(t, s, "storm", "jar", jar, "Unchanged", "fields")
 	run(t, s, "storm", "jar", jar, "Unchanged", "trident")
 	out.awaitText(t, "acked", "6")
 	out.awaitText(t, "committed", "yes")
 	out.expectUnchanged(t)
 	out.expectByKey(t, s)
-	check(t, s.Crash())
+	testbed.Must(t, s.Crash())
 }
 
 // expectByKey checks the set and the concurrent map, and that neither is stored as a snapshot.

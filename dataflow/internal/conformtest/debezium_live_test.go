@@ -66,13 +66,13 @@ func publish(t *testing.T, broker *kafkatest.Broker, topic string) kafka.Registr
 		Records []json.RawMessage
 	}
 	text, err := os.ReadFile("testdata/debezium.json")
-	jobtest.Must(t, err, json.Unmarshal(text, &data), broker.CreateTopic(t.Context(), topic, 1))
+	testbed.Must(t, err, json.Unmarshal(text, &data), broker.CreateTopic(t.Context(), topic, 1))
 	answer := conformtest.Java(t).Ask(t, []conformtest.Request{{"do": "write_avro", "schema": string(data.Schema), "records": data.Records}})[0]
 	if answer.Error != "" {
 		t.Fatal(answer.Error)
 	}
 	for _, body := range answer.Values {
-		jobtest.Must(t, broker.Produce(t.Context(), topic, 0, fmt.Sprintf("\x00\x00\x00\x00\x01%s", body)))
+		testbed.Must(t, broker.Produce(t.Context(), topic, 0, fmt.Sprintf("\x00\x00\x00\x00\x01%s", body)))
 	}
 	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/schemas/ids/1" || r.FormValue("subject") != topic+"-value" {
@@ -91,13 +91,13 @@ func TestDebeziumToPostgresAndParquet(t *testing.T) {
 	spark := conformtest.Spark(t)
 	testbed.JVMs(t, 2)
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir(), Java: []string{"-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}})
-	jobtest.Must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
 	database, err := pgtest.Start(t.Context())
-	jobtest.Must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(database.Close)
 	_, err = database.Query(t.Context(), ordersTable)
-	jobtest.Must(t, err)
+	testbed.Must(t, err)
 
 	const topic = "shop-db.public.orders"
 	dir := t.TempDir()
@@ -109,7 +109,7 @@ func TestDebeziumToPostgresAndParquet(t *testing.T) {
 	server := postgres.Server{URL: database.URL, Password: func() (string, error) { return pgtest.Password, nil }}
 	dataflow.To(orders, "table", postgres.Upsert[order](server, "orders", "id"))
 	dataflow.To(orders, "files", files.FileSink(dir, parquet.Format[order]()))
-	jobtest.Must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	if bad := rejected.Values(); bad != nil {
 		t.Fatalf("%+v", bad)
 	}
@@ -121,7 +121,7 @@ func TestDebeziumToPostgresAndParquet(t *testing.T) {
 		t.Errorf("SQL reads\n%s\nwith the error %v", rows, err)
 	}
 	paths, err := filepath.Glob(dir + "/part-*.parquet")
-	jobtest.Must(t, err)
+	testbed.Must(t, err)
 	answer := spark.Ask(t, []conformtest.Request{{"paths": paths}})[0]
 	if rows := linesOf(answer.Values); rows != wantedOrders {
 		t.Errorf("Spark reads\n%s\nwith the error %s", rows, answer.Error)

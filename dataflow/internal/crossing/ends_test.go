@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -65,29 +66,22 @@ func testEdge() Edge {
 	return Edge{Border: &graph.Border{From: "eu", To: "us"}, Format: "text", Limit: 100}
 }
 
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
-}
-
 // filled returns an outbox that has committed a format, a batch and a tag.
 func filled(tb testing.TB) (*Outbox, *task) {
 	tb.Helper()
 	t := &task{values: map[string][]byte{}}
 	o := NewOutbox(t, testEdge())
-	must(tb, o.Open(t.opening()))
-	must(tb, o.Process(0, text("hello")))
+	testbed.Must(tb, o.Open(t.opening()))
+	testbed.Must(tb, o.Process(0, text("hello")))
 	_, err := o.Step(progress.Before(7))
-	must(tb, err)
+	testbed.Must(tb, err)
 	var changes stateapi.Batch
-	must(tb, o.Snapshot(1, &changes))
-	must(tb, stateapi.Operations(changes.Bytes(), func(_ byte, key, value []byte) error {
+	testbed.Must(tb, o.Snapshot(1, &changes))
+	testbed.Must(tb, stateapi.Operations(changes.Bytes(), func(_ byte, key, value []byte) error {
 		t.values[string(key)] = value
 		return nil
 	}))
-	must(tb, o.Committed(1))
+	testbed.Must(tb, o.Committed(1))
 	return o, t
 }
 
@@ -98,9 +92,9 @@ func hello(committed, next position) []byte {
 // Another site may run another release, and an outbox may have been written by one.
 func TestFormatsStayTheSame(t *testing.T) {
 	o, sender := filled(t)
-	must(t, o.Receive((*conn)(sender), hello(position{}, position{})))
+	testbed.Must(t, o.Receive((*conn)(sender), hello(position{}, position{})))
 	_, err := o.Step(nil)
-	must(t, err)
+	testbed.Must(t, err)
 	var got []string
 	for _, data := range append(sender.sent, sender.values["h"], sender.values[string(entryKey(2))]) {
 		got = append(got, hex.EncodeToString(data))
@@ -116,9 +110,10 @@ func TestAnInboxHoldsOnlyItsWindow(t *testing.T) {
 	receiver := &task{}
 	in, c := NewInbox(receiver, testEdge(), nil), (*conn)(receiver)
 	in.Connected(c)
-	must(t, in.Receive(c, []byte{frameWelcome}))
+	testbed.Must(t, in.Receive(c, []byte{frameWelcome}))
 	entry := []byte("Eb" + strings.Repeat("x", 99))
-	if must(t, in.Receive(c, entry)); in.Receive(c, entry) == nil {
+	testbed.Must(t, in.Receive(c, entry))
+	if in.Receive(c, entry) == nil {
 		t.Error("an entry beyond the window was accepted")
 	}
 }
@@ -135,12 +130,12 @@ func FuzzEnds(f *testing.F) {
 		receiver := &task{}
 		in := NewInbox(receiver, testEdge(), func(string) Reader { return func([]byte) (int, error) { return 1, nil } })
 		in.Connected((*conn)(receiver))
-		must(t, in.Receive((*conn)(receiver), []byte{frameWelcome}))
+		testbed.Must(t, in.Receive((*conn)(receiver), []byte{frameWelcome}))
 		for _, frame := range [][]byte{first, second} {
 			_, _ = o.Receive((*conn)(sender), frame), in.Receive((*conn)(receiver), frame)
 			_, _ = in.Step(nil)
 			_, err := o.Step(nil)
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		for _, key := range []string{"h", string(entryKey(2))} {
 			sender.values[key] = stored

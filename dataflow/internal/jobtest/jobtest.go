@@ -41,14 +41,14 @@ type Job struct {
 func Start(tb testing.TB, df *dataflow.Dataflow, state *engine.Memory, retry bool) *Job {
 	tb.Helper()
 	plan, err := df.Build()
-	Must(tb, err)
+	testbed.Must(tb, err)
 	if state == nil {
 		state = new(engine.Memory)
 	}
 	g := sealed.Graph(plan).Open()
 	const self = "test"
 	e := engine.New(engine.Config{Graph: g, Name: g.Name, Self: self, Incarnation: 1, Stores: state.Stores(g), Retry: retry, Log: zap.NewNop()})
-	Must(tb, e.SetPlacement(engine.Alone(g, self)))
+	testbed.Must(tb, e.SetPlacement(engine.Alone(g, self)))
 	ctx, cancel := context.WithTimeout(tb.Context(), 5*time.Minute)
 	j := &Job{Engine: e, tb: tb, cancel: cancel, done: make(chan struct{})}
 	go func() {
@@ -69,7 +69,7 @@ func (j *Job) Wait() error {
 func (j *Job) Finish() {
 	j.tb.Helper()
 	j.Stop()
-	Must(j.tb, j.Wait())
+	testbed.Must(j.tb, j.Wait())
 }
 
 // Kill ends the job without a checkpoint.
@@ -81,7 +81,7 @@ func (j *Job) Kill() {
 // Await waits for a condition, and fails the test if the job ends first.
 func (j *Job) Await(what string, holds func() bool) {
 	j.tb.Helper()
-	Must(j.tb, testbed.Await(j.tb.Context(), what, 10*time.Millisecond, func() (bool, error) {
+	testbed.Must(j.tb, testbed.Await(j.tb.Context(), what, 10*time.Millisecond, func() (bool, error) {
 		select {
 		case <-j.done:
 			if !holds() {
@@ -91,14 +91,6 @@ func (j *Job) Await(what string, holds func() bool) {
 		}
 		return holds(), nil
 	}))
-}
-
-// Must fails the test if there is an error.
-func Must(tb testing.TB, errs ...error) {
-	tb.Helper()
-	if err := errors.Join(errs...); err != nil {
-		tb.Fatal(err)
-	}
 }
 
 // Collected has the records that a sink has received.

@@ -33,13 +33,6 @@ var often = testbed.Poll{Every: 2 * time.Millisecond}
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // bed is an active gateway with the journal "log", and the directory of its standby.
 type bed struct {
 	set     *Set
@@ -67,10 +60,10 @@ func newBed(t *testing.T, root string, timeout time.Duration) *bed {
 	})
 	var err error
 	b.journal, err = journal.Open(b.dir, journal.Options{}, zap.NewNop())
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() {
 		b.item.Close()
-		must(t, b.journal.Close(context.Background()))
+		testbed.Must(t, b.journal.Close(context.Background()))
 	})
 	b.reopen(t)
 	return b
@@ -87,7 +80,7 @@ func (b *bed) reopen(t *testing.T) {
 		Kind: "log", Name: "log", Dir: b.dir, Journal: b.journal, FileSize: journal.DefaultFileSize,
 		Start: b.journal.Start, Note: func() []byte { return []byte("note") }, Record: b.record,
 	})
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 func (b *bed) record(context.Context) error {
@@ -177,15 +170,15 @@ func (b *bed) write(ctx context.Context, body string) error {
 // promoted makes the standby take over, and returns its records.
 func (b *bed) promoted(t *testing.T) string {
 	t.Helper()
-	must(t, logsIn(b.root).Promote(t.Context(), Elected))
+	testbed.Must(t, logsIn(b.root).Promote(t.Context(), Elected))
 	j, err := journal.Open(filepath.Join(b.root, "log"), journal.Options{}, zap.NewNop())
-	must(t, err)
+	testbed.Must(t, err)
 	var all []string
 	for r, err := range j.Read(0) {
-		must(t, err)
+		testbed.Must(t, err)
 		all = append(all, fmt.Sprintf("%.10s", r.Body))
 	}
-	must(t, j.Close(t.Context()))
+	testbed.Must(t, j.Close(t.Context()))
 	return strings.Join(all, " ")
 }
 
@@ -199,7 +192,7 @@ func briefly(t *testing.T) context.Context {
 func TestAnAcknowledgementWaitsForTheStandby(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, t.TempDir(), time.Minute)
-	must(t, b.write(t.Context(), "alone"))
+	testbed.Must(t, b.write(t.Context(), "alone"))
 	leave := b.connect(t)
 	b.awaitInSync(t)
 	b.stall.Lock()
@@ -208,7 +201,7 @@ func TestAnAcknowledgementWaitsForTheStandby(t *testing.T) {
 	if err == nil {
 		t.Error("a record was acknowledged without the standby")
 	}
-	must(t, b.write(t.Context(), "both"))
+	testbed.Must(t, b.write(t.Context(), "both"))
 	leave()
 	if got := b.promoted(t); got != "alone held both" || !b.vouchesForStandby() {
 		t.Errorf("the standby has %q, and the ledger %+v", got, b.ledger)
@@ -226,7 +219,7 @@ func TestADiskKeepsWhatItClaimsToHave(t *testing.T) {
 		b.awaitInSync(t)
 		leave()
 		logs := logsIn(b.root)
-		must(t, logs.Promote(t.Context(), active))
+		testbed.Must(t, logs.Promote(t.Context(), active))
 		if got := logs.Redundant([]Taken{{ID: LogID(b.dir)}}); len(got) != redundant || len(logs.Taken()) != 1-redundant {
 			t.Errorf("with the active disk %q, it lists %v and would delete %v", active, logs.Taken(), got)
 		}
@@ -243,7 +236,7 @@ func TestASlowStandbyIsLeftBehindAndCatchesUp(t *testing.T) {
 	why, connected := b.set.Lacks()["b"]
 	vouches := b.vouchesForStandby()
 	b.stall.Unlock()
-	must(t, err)
+	testbed.Must(t, err)
 	if connected && why == "" || vouches {
 		t.Errorf("the standby lacks %q, and the ledger names it: %t", why, vouches)
 	}
@@ -261,7 +254,7 @@ func TestAReplacedGatewayDoesNotGoOnAlone(t *testing.T) {
 		t.Errorf("with a ledger that names the standby: %v", err)
 	}
 	b.fenced.Store(false)
-	must(t, b.write(t.Context(), "alone"))
+	testbed.Must(t, b.write(t.Context(), "alone"))
 	b.ended.Store(true)
 	if b.write(briefly(t), "late") == nil {
 		t.Error("a record was acknowledged after the end of the term")
@@ -272,7 +265,7 @@ func TestAStandbyContinuesOnlyTheSameJournal(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, t.TempDir(), time.Minute)
 	const large = 100_000
-	must(t, b.write(t.Context(), strings.Repeat("x", large)))
+	testbed.Must(t, b.write(t.Context(), strings.Repeat("x", large)))
 	for i, want := range []int64{1, 1, 2} {
 		if i == 2 {
 			b.reopen(t)
@@ -280,7 +273,7 @@ func TestAStandbyContinuesOnlyTheSameJournal(t *testing.T) {
 		leave := b.connect(t)
 		b.awaitInSync(t)
 		leave()
-		must(t, b.write(t.Context(), strconv.Itoa(i)))
+		testbed.Must(t, b.write(t.Context(), strconv.Itoa(i)))
 		if got := b.received.Load() / large; got != want {
 			t.Errorf("after connection %d, the first record was sent %d times", i, got)
 		}
@@ -314,9 +307,9 @@ func TestAStandbyWithAFullDiskHoldsNothingUpAndTakesOver(t *testing.T) {
 	b := newBed(t, root, time.Minute)
 	leave := b.connect(t)
 	b.awaitInSync(t)
-	must(t, b.write(t.Context(), "first"))
+	testbed.Must(t, b.write(t.Context(), "first"))
 	testbed.Fill(t, root)
-	must(t, b.write(t.Context(), strings.Repeat("x", 8<<20)))
+	testbed.Must(t, b.write(t.Context(), strings.Repeat("x", 8<<20)))
 	often.Until(t, "the reason", func() bool { return strings.Contains(b.set.Lacks()["b"], "no space left") })
 	leave()
 	if got := b.promoted(t); got != "first" || b.vouchesForStandby() || len(logsIn(root).Taken()) != 1 {
@@ -330,7 +323,7 @@ func TestAMirrorSurvivesPowerLoss(t *testing.T) {
 	b := newBed(t, filepath.Join(power.Dir, "gateway"), time.Minute)
 	leave := b.connect(t)
 	b.awaitInSync(t)
-	must(t, b.write(t.Context(), "acked"))
+	testbed.Must(t, b.write(t.Context(), "acked"))
 	power.Cut()
 	leave()
 	power.Reboot()
@@ -344,12 +337,12 @@ func TestADamagedLabelIsLeftAlone(t *testing.T) {
 	root := t.TempDir()
 	dir := filepath.Join(root, LogsDir, "one")
 	path := filepath.Join(dir, labelFile)
-	must(t, os.MkdirAll(dir, 0o700), writeFile(path, label{Ref{"log", "log", "id"}, "a"}))
+	testbed.Must(t, os.MkdirAll(dir, 0o700), writeFile(path, label{Ref{"log", "log", "id"}, "a"}))
 	whole, err := os.ReadFile(path)
-	must(t, err)
+	testbed.Must(t, err)
 	newer := []byte(`{"version":2,"content":{"ref":{"id":"id"}}}`)
 	for _, text := range [][]byte{whole[:len(whole)-1], bytes.Replace(whole, []byte(`"a"`), []byte(`"c"`), 1), append(checkLine(newer), newer...)} {
-		must(t, os.WriteFile(path, text, 0o600), logsIn(root).Promote(t.Context(), Elected))
+		testbed.Must(t, os.WriteFile(path, text, 0o600), logsIn(root).Promote(t.Context(), Elected))
 		if _, err := os.Stat(path); err != nil || LogID(dir) != "" {
 			t.Errorf("%q: the id is %q, %v", text, LogID(dir), err)
 		}
@@ -380,6 +373,6 @@ func FuzzReceive(f *testing.F) {
 		if logs.Receive(t.Context(), "a", Ref{"log", "log", "id"}, replayed{in: bytes.NewReader(data)}) == nil {
 			t.Error("a stream has ended without an error")
 		}
-		must(t, logs.Promote(t.Context(), Elected))
+		testbed.Must(t, logs.Promote(t.Context(), Elected))
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // redHatConf is laid out like Red Hat's default, with relations of Debian's.
@@ -58,11 +60,11 @@ func TestConfiguration(t *testing.T) {
 	write(t, dir+"/conf.d/old.rpmsave", "[libdefaults]\ndefault_realm = OLD\n")
 	for _, text := range []string{redHatConf, "\ufeff" + strings.ReplaceAll(redHatConf, "\n", " \r\n")} {
 		s, err := readSettings(dir + "/absent:" + write(t, dir+"/krb5.conf", text))
-		must(t, err)
+		testbed.Must(t, err)
 		first, err := s.endpoints(t.Context(), "EXAMPLE.COM")
-		must(t, err)
+		testbed.Must(t, err)
 		second, err := s.endpoints(t.Context(), "LAB.EXAMPLE.COM")
-		must(t, err)
+		testbed.Must(t, err)
 		got := fmt.Sprintln(s.option("default_realm"), s.lifetime, s.skew, s.permitted, s.loginTypes, first, second,
 			s.realmOf("a.b.example.com"), s.realmOf("a.lab.example.com"), s.realmOf("example.org") == "")
 		const want = "EXAMPLE.COM 26h0m0s 2m0s [20 18] [17 20 19] [{tcp one.example.com:88} {tcp [::1]:750}] [{tcp lab:88}] EXAMPLE.COM LAB.EXAMPLE.COM true\n"
@@ -102,7 +104,7 @@ func TestRules(t *testing.T) {
 	t.Parallel()
 	rules, err := ParseRules(`RULE:[2:$1@$0]([jt]t@.*R)s/.*/$MAPRED_USER/ RULE:[2:$1@$0]([nd]n@.*R)s/.*/hdfs/RULE:[1:$1@$0](.*@AD)s/@.*///L
 		RULE:[2:$2;$1](admin;.*)s/\w+;(.)/$1x/ RULE:[1:$1](a\..*)s/\./_/g RULE:[1:$1@$0](.*@KEPT)DEFAULT`, "R")
-	must(t, err)
+	testbed.Must(t, err)
 	for principal, want := range map[string]string{
 		"ann@R": "ann", "storm/host@R": "storm", "nn/host@R": "hdfs", "xnn/host@R": "xnn", "Ann@AD": "ann", "bob/admin@X": "bxob", "a.b.c@X": "a_b_c",
 		"ann@X": "no rule applies", "ann@KEPT": "not a user name", "jt/host@R": "followed by a digit", `a\@b@R`: "not a user name",

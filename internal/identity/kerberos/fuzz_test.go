@@ -12,6 +12,8 @@ import (
 	"github.com/oiweiwei/gokrb5.fork/v9/iana/etypeID"
 	"github.com/oiweiwei/gokrb5.fork/v9/iana/keyusage"
 	"github.com/oiweiwei/gokrb5.fork/v9/types"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // FuzzSealedParts changes a ticket and an authenticator before they are encrypted. Each user of a realm can do the latter.
@@ -20,10 +22,10 @@ func FuzzSealedParts(f *testing.F) {
 	message, err := unframe(firstToken(f, issue(f, "ann@R", "HTTP/host@R", a.now()), a.now()), idAPRequest)
 	var request apRequest
 	var sealed sealedTicket
-	must(f, err, decode(message, tagAPRequest, &request), decode(request.Ticket.Bytes, tagTicket, &sealed))
+	testbed.Must(f, err, decode(message, tagAPRequest, &request), decode(request.Ticket.Bytes, tagTicket, &sealed))
 	validTicket, err := decrypt(sealed.Part.Cipher, filledKey('k'), keyusage.KDC_REP_TICKET)
 	validProof, err2 := decrypt(request.Authenticator.Cipher, filledKey('s'), keyusage.AP_REQ_AUTHENTICATOR)
-	must(f, err, err2)
+	testbed.Must(f, err, err2)
 	accept := func(tb testing.TB, ticket, proof []byte) (accepted, error) {
 		tb.Helper()
 		var errs [4]error
@@ -33,11 +35,11 @@ func FuzzSealedParts(f *testing.F) {
 		request.Ticket = rawField(3, encoded)
 		request.Authenticator, errs[2] = crypto.GetEncryptedData(proof, filledKey('s'), keyusage.AP_REQ_AUTHENTICATOR, 0)
 		encoded, errs[3] = encode(tagAPRequest, request)
-		must(tb, errs[:]...)
+		testbed.Must(tb, errs[:]...)
 		return a.accept(frame(idAPRequest, encoded))
 	}
 	_, err = accept(f, validTicket, validProof)
-	must(f, err)
+	testbed.Must(f, err)
 	f.Add(validTicket, validProof)
 	f.Fuzz(func(t *testing.T, ticket, proof []byte) {
 		_, _ = accept(t, ticket, validProof) // Only the KDC can make a ticket, so it merely must not crash or hang.
@@ -59,7 +61,7 @@ func FuzzCiphers(f *testing.F) {
 	} {
 		key := types.EncryptionKey{KeyType: c[0], KeyValue: bytes.Repeat([]byte{'k'}, int(c[1]))}
 		sealed, err := crypto.GetEncryptedData([]byte("a ticket"), key, keyusage.KDC_REP_TICKET, 0)
-		must(f, err)
+		testbed.Must(f, err)
 		keys = append(keys, key)
 		valid = append(valid, sealed.Cipher)
 	}

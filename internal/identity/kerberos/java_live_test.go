@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/internal/identity/sasl"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 )
 
@@ -43,7 +44,7 @@ func TestWithJava(t *testing.T) {
 	k, dir := kdctest.Start(t), t.TempDir()
 	keytab, services := k.Keytab(t, "ann"), []string{"aes256-cts", "aes128-cts", "aes256-sha2", "aes128-sha2"}
 	for _, service := range services { // each is named after the type of its key and of its session keys
-		must(t, k.Admin("addprinc -randkey "+service+"/localhost"), k.Admin("ktadd -k "+keytab+" -e "+service+":normal "+service+"/localhost"),
+		testbed.Must(t, k.Admin("addprinc -randkey "+service+"/localhost"), k.Admin("ktadd -k "+keytab+" -e "+service+":normal "+service+"/localhost"),
 			k.Admin("setstr "+service+"/localhost session_enctypes "+service))
 	}
 	start := func(options string) javaPeer {
@@ -55,7 +56,7 @@ func TestWithJava(t *testing.T) {
 		cmd.Stderr = os.Stderr
 		in, inErr := cmd.StdinPipe()
 		out, outErr := cmd.StdoutPipe()
-		must(t, inErr, outErr, cmd.Start())
+		testbed.Must(t, inErr, outErr, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test has killed it
 		return javaPeer{in, bufio.NewScanner(out)}
 	}
@@ -70,13 +71,13 @@ func TestWithJava(t *testing.T) {
 		}
 		fmt.Fprintln(server.in, "server", service)
 		own, err := login.GSSAPI(t.Context(), service, "localhost", "bob")
-		must(t, err)
+		testbed.Must(t, err)
 		var message []byte
 		for range 2 {
 			message, _, err = own.Step(message)
-			must(t, err)
+			testbed.Must(t, err)
 			message, _, err = server.Step(message)
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		if string(message) != "ann@GUST.TEST bob" {
 			t.Errorf("%s: Java sees %q", service, message)

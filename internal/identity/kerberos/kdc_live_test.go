@@ -27,21 +27,21 @@ const nimbus = "storm/localhost"
 func keytabLogin(t *testing.T, conf, keytab, principal string) *Login {
 	t.Helper()
 	l, err := NewLogin(jaas.Entry{Options: map[string]string{"useKeyTab": "true", "keyTab": keytab, "principal": principal}}, conf)
-	must(t, err)
+	testbed.Must(t, err)
 	return l
 }
 
 func cacheLogin(t *testing.T, conf, cache string) *Login {
 	t.Helper()
 	l, err := NewLogin(jaas.Entry{Options: map[string]string{"useTicketCache": "true", "ticketCache": cache, "renewTGT": "true"}}, conf)
-	must(t, err)
+	testbed.Must(t, err)
 	return l
 }
 
 func acceptorOf(t *testing.T, keytab, principal string) *Acceptor {
 	t.Helper()
 	a, err := NewAcceptor(keytab, principal)
-	must(t, err)
+	testbed.Must(t, err)
 	return a
 }
 
@@ -64,7 +64,7 @@ func ahead(by time.Duration) func() time.Time { return func() time.Time { return
 func editConf(t *testing.T, k *kdctest.KDC, oldNew ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(k.Conf)
-	must(t, err)
+	testbed.Must(t, err)
 	return write(t, t.TempDir()+"/krb5.conf", strings.NewReplacer(oldNew...).Replace(string(text)))
 }
 
@@ -81,22 +81,22 @@ func TestLogins(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	must(t, k.Admin("addprinc -randkey -requires_preauth plain"), k.Admin("modprinc -requires_preauth "+nimbus),
+	testbed.Must(t, k.Admin("addprinc -randkey -requires_preauth plain"), k.Admin("modprinc -requires_preauth "+nimbus),
 		connect(ctx, keytabLogin(t, k.Conf, k.Keytab(t, "plain"), "plain"), a))
 
 	header, err := l.Negotiate(ctx, "LOCALHOST")
-	must(t, err)
+	testbed.Must(t, err)
 	_, _, err = a.Negotiate(headerToken(t, header))
-	must(t, err)
+	testbed.Must(t, err)
 	_, _, err = a.Negotiate(headerToken(t, header))
 	wantError(t, err, "is a replay")
 
 	_, err = l.GSSAPI(ctx, "storm", "127.0.0.1", "")
 	wantError(t, err, "does not know the service principal storm/127.0.0.1@GUST.TEST")
 	gone := keytabLogin(t, k.Conf, k.Keytab(t, "gone"), "gone")
-	must(t, k.Admin("delprinc gone"))
+	testbed.Must(t, k.Admin("delprinc gone"))
 	wantError(t, connect(ctx, gone, a), "does not know the client gone@GUST.TEST")
-	must(t, k.Admin("addprinc -randkey -e arcfour-hmac:normal old/localhost"))
+	testbed.Must(t, k.Admin("addprinc -randkey -e arcfour-hmac:normal old/localhost"))
 	_, err = l.GSSAPI(ctx, "old", "localhost", "")
 	if err == nil { // the KDC may pair an RC4 ticket with an AES session key
 		_, err = NewAcceptor(k.Keytab(t, "old/localhost"), "old/localhost")
@@ -108,11 +108,12 @@ func TestLogins(t *testing.T) {
 	cached := cacheLogin(t, k.Conf, "FILE:"+path)
 	wantError(t, connect(ctx, cached, a), "run kinit")
 	for _, user := range []string{"ann", "bob"} {
-		if must(t, os.Rename(k.Cache(t, user), path), connect(ctx, cached, a)); cached.Principal() != user+"@GUST.TEST" {
+		testbed.Must(t, os.Rename(k.Cache(t, user), path), connect(ctx, cached, a))
+		if cached.Principal() != user+"@GUST.TEST" {
 			t.Errorf("%s is logged in as %s", user, cached.Principal())
 		}
 	}
-	must(t, os.Remove(path))
+	testbed.Must(t, os.Remove(path))
 	wantError(t, connect(ctx, cached, a), "run kinit")
 }
 
@@ -134,22 +135,24 @@ func TestClocksAndExpiry(t *testing.T) {
 
 	// A keytab outlasts its tickets, and a ticket cache does not.
 	cached := cacheLogin(t, k.Conf, k.Cache(t, "ann", "-l", "3s"))
-	must(t, k.Admin("modprinc -maxlife 5s ann"))
+	testbed.Must(t, k.Admin("modprinc -maxlife 5s ann"))
 	l = keytabLogin(t, k.Conf, keytab, "ann")
-	must(t, connect(ctx, l, a))
+	testbed.Must(t, connect(ctx, l, a))
 	first := l.granting
-	must(t, testbed.Await(ctx, "the ticket's end", 50*time.Millisecond, func() (bool, error) { return time.Now().After(first.end), nil }))
-	if must(t, connect(ctx, l, a)); !l.granting.end.After(first.end) {
+	testbed.Must(t, testbed.Await(ctx, "the ticket's end", 50*time.Millisecond, func() (bool, error) { return time.Now().After(first.end), nil }))
+	testbed.Must(t, connect(ctx, l, a))
+	if !l.granting.end.After(first.end) {
 		t.Error("the login still has the expired ticket")
 	}
 	wantError(t, connect(ctx, cached, a), "expired at")
 
 	// A renewable ticket is renewed after half of its lifetime.
 	cached = cacheLogin(t, k.Conf, k.Cache(t, "bob", "-l", "4m", "-r", "1d"))
-	must(t, connect(ctx, cached, a))
+	testbed.Must(t, connect(ctx, cached, a))
 	first, cached.kdc.now = cached.granting, ahead(3*time.Minute)
-	must(t, testbed.Await(ctx, "the next second", 50*time.Millisecond, func() (bool, error) { return time.Until(first.end) < 239*time.Second, nil }))
-	if must(t, connect(ctx, cached, a)); !cached.granting.end.After(first.end) {
+	testbed.Must(t, testbed.Await(ctx, "the next second", 50*time.Millisecond, func() (bool, error) { return time.Until(first.end) < 239*time.Second, nil }))
+	testbed.Must(t, connect(ctx, cached, a))
+	if !cached.granting.end.After(first.end) {
 		t.Error("the ticket is not renewed")
 	}
 }
@@ -161,18 +164,18 @@ func TestRotatedKeytabs(t *testing.T) {
 	a, outdated := acceptorOf(t, serverKeys, nimbus), acceptorOf(t, k.Keytab(t, nimbus), nimbus)
 	before, after := keytabLogin(t, k.Conf, clientKeys, "ann"), keytabLogin(t, k.Conf, clientKeys, "ann")
 	stale := keytabLogin(t, k.Conf, k.Keytab(t, "ann"), "ann")
-	must(t, connect(ctx, before, a))
+	testbed.Must(t, connect(ctx, before, a))
 	k.Rotate(t, serverKeys, nimbus)
 	k.Rotate(t, clientKeys, "ann")
-	must(t, connect(ctx, before, a), connect(ctx, after, a))
+	testbed.Must(t, connect(ctx, before, a), connect(ctx, after, a))
 	wantError(t, connect(ctx, after, outdated), "export the keytab of storm/localhost@GUST.TEST again")
 	wantError(t, connect(ctx, stale, a), "does not have the principal's current key")
 
 	// Without the old key the old ticket fails, and its client soon replaces it.
-	must(t, k.Admin("ktremove -k "+serverKeys+" "+nimbus+" old"))
+	testbed.Must(t, k.Admin("ktremove -k "+serverKeys+" "+nimbus+" old"))
 	wantError(t, connect(ctx, before, a), "no key in the server's keytab")
 	before.kdc.now = ahead(2 * doubtDelay)
-	must(t, connect(ctx, before, a))
+	testbed.Must(t, connect(ctx, before, a))
 }
 
 func TestAWrongKeytabLocksNoAccount(t *testing.T) {
@@ -180,11 +183,12 @@ func TestAWrongKeytabLocksNoAccount(t *testing.T) {
 	k, ctx := kdctest.Start(t), t.Context()
 	outdated, current := k.Keytab(t, "ann"), k.Keytab(t, "ann")
 	k.Rotate(t, current, "ann")
-	must(t, k.Admin("addpol -maxfailure 4 strict"), k.Admin("modprinc -policy strict ann"))
+	testbed.Must(t, k.Admin("addpol -maxfailure 4 strict"), k.Admin("modprinc -policy strict ann"))
 	wantFailures := func(count int) {
 		t.Helper()
 		said, err := k.Run("kadmin.local", "-q", "getprinc ann")
-		if must(t, err); !strings.Contains(said, fmt.Sprintln("Failed password attempts:", count)) {
+		testbed.Must(t, err)
+		if !strings.Contains(said, fmt.Sprintln("Failed password attempts:", count)) {
 			t.Fatalf("want %d failed attempts:\n%s", count, said)
 		}
 	}
@@ -195,7 +199,7 @@ func TestAWrongKeytabLocksNoAccount(t *testing.T) {
 	}
 	wantFailures(1)
 
-	must(t, os.Chtimes(outdated, time.Time{}, time.Now().Add(time.Second)))
+	testbed.Must(t, os.Chtimes(outdated, time.Time{}, time.Now().Add(time.Second)))
 	wantError(t, l.Check(ctx), "replaced or touched")
 	wantFailures(2)
 
@@ -207,7 +211,7 @@ func TestAWrongKeytabLocksNoAccount(t *testing.T) {
 	wantFailures(3)
 
 	l.kdc.now = time.Now
-	must(t, os.Rename(current, outdated), l.Check(ctx))
+	testbed.Must(t, os.Rename(current, outdated), l.Check(ctx))
 }
 
 func TestRealms(t *testing.T) {
@@ -221,7 +225,8 @@ func TestRealms(t *testing.T) {
 	l := keytabLogin(t, both, keytab, "ann")
 	wantError(t, connect(ctx, l, a), "the realm OTHER.TEST has no trust with the realm GUST.TEST")
 	const trust = "addprinc -pw shared krbtgt/GUST.TEST@OTHER.TEST"
-	if must(t, home.Admin(trust), other.Admin(trust), connect(ctx, l, a)); l.Principal() != "ann@OTHER.TEST" {
+	testbed.Must(t, home.Admin(trust), other.Admin(trust), connect(ctx, l, a))
+	if l.Principal() != "ann@OTHER.TEST" {
 		t.Error(l.Principal())
 	}
 }
@@ -231,10 +236,10 @@ func TestKDCThatIsDown(t *testing.T) {
 	k, ctx := kdctest.Start(t), t.Context()
 	a, keytab := acceptorOf(t, k.Keytab(t, nimbus), nimbus), k.Keytab(t, "ann")
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections, and nobody answers
-	must(t, err)
-	defer func() { must(t, silent.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, silent.Close()) }()
 	running := keytabLogin(t, editConf(t, k, "kdc = "+k.Addr, "kdc = "+silent.Addr().String()+"\nkdc = "+k.Addr), keytab, "ann")
-	must(t, connect(ctx, running, a))
+	testbed.Must(t, connect(ctx, running, a))
 	wantError(t, connect(ctx, keytabLogin(t, editConf(t, k, k.Addr, silent.Addr().String()), keytab, "ann"), a), "no answer in time")
 
 	overUDP, err := endpoint{"udp", k.Addr}.ask(ctx, mustRequest(t))
@@ -249,10 +254,10 @@ func TestKDCThatIsDown(t *testing.T) {
 		t.Error("the error is not ErrNoKDC")
 	}
 	running.kdc.now, a.now = ahead(9*time.Hour), ahead(9*time.Hour) // the ticket is due, but still valid
-	must(t, connect(ctx, running, a))
+	testbed.Must(t, connect(ctx, running, a))
 	k.Restart(t)
 	a.now = time.Now
-	must(t, connect(ctx, fresh, a))
+	testbed.Must(t, connect(ctx, fresh, a))
 }
 
 // mustRequest encodes a request for a ticket of ann, without a proof.
@@ -262,8 +267,8 @@ func mustRequest(t *testing.T) []byte {
 		Options: flagBits(), Client: parseName("ann").wire(), Realm: "GUST.TEST", Server: grantingService("GUST.TEST", "").wire(),
 		Till: time.Now().Add(time.Hour).UTC(), Nonce: 1, Types: aesTypes(),
 	})
-	must(t, err)
+	testbed.Must(t, err)
 	request, err := encode(tagASRequest, kdcRequest{Version: protocolVersion, Type: tagASRequest, Body: rawField(4, body)})
-	must(t, err)
+	testbed.Must(t, err)
 	return request
 }

@@ -21,16 +21,8 @@ import (
 	"github.com/oiweiwei/gokrb5.fork/v9/types"
 
 	"github.com/gust-stream/gust/internal/identity/sasl"
+	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func must(tb testing.TB, errs ...error) {
-	tb.Helper()
-	for _, err := range errs {
-		if err != nil {
-			tb.Fatal(err)
-		}
-	}
-}
 
 func wantError(tb testing.TB, err error, text string) {
 	tb.Helper()
@@ -41,7 +33,7 @@ func wantError(tb testing.TB, err error, text string) {
 
 func write(tb testing.TB, path, text string) string {
 	tb.Helper()
-	must(tb, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
+	testbed.Must(tb, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
@@ -53,10 +45,10 @@ func filledKey(fill byte) types.EncryptionKey {
 func keytabWith(tb testing.TB, k types.EncryptionKey) string {
 	tb.Helper()
 	table := keytab.New()
-	must(tb, table.AddEntry("HTTP/host", "R", "", time.Now(), 1, etypeID.RC4_HMAC)) // the type whose key is cheapest to derive
+	testbed.Must(tb, table.AddEntry("HTTP/host", "R", "", time.Now(), 1, etypeID.RC4_HMAC)) // the type whose key is cheapest to derive
 	table.Entries[0].Key = k
 	data, err := table.Marshal()
-	must(tb, err)
+	testbed.Must(tb, err)
 	return string(data)
 }
 
@@ -64,7 +56,7 @@ func keytabWith(tb testing.TB, k types.EncryptionKey) string {
 func testAcceptor(tb testing.TB) *Acceptor {
 	tb.Helper()
 	a, err := NewAcceptor(write(tb, filepath.Join(tb.TempDir(), "keytab"), keytabWith(tb, filledKey('k'))), "HTTP/*")
-	must(tb, err)
+	testbed.Must(tb, err)
 	a.now = func() time.Time { return time.Unix(1_800_000_000, 0).UTC() }
 	return a
 }
@@ -77,16 +69,16 @@ func issue(tb testing.TB, client, server string, end time.Time) *ticket {
 		Flags: flagBits(), Key: t.key, Realm: t.client.realm, Client: t.client.wire(), Transited: rawField(4, []byte{0x30, 0}),
 		AuthTime: end.Add(-time.Hour), End: end,
 	}, filledKey('k'), keyusage.KDC_REP_TICKET)
-	must(tb, err)
+	testbed.Must(tb, err)
 	t.encoded, err = encode(tagTicket, sealedTicket{protocolVersion, t.server.realm, t.server.wire(), part})
-	must(tb, err)
+	testbed.Must(tb, err)
 	return t
 }
 
 func firstToken(tb testing.TB, t *ticket, now time.Time) []byte {
 	tb.Helper()
 	token, _, err := t.initiate(now)
-	must(tb, err)
+	testbed.Must(tb, err)
 	return token
 }
 
@@ -108,7 +100,7 @@ func converse(client sasl.Client, server sasl.Server) (sasl.Identity, error) {
 func headerToken(tb testing.TB, header string) []byte {
 	tb.Helper()
 	token, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(header, "Negotiate "))
-	must(tb, err)
+	testbed.Must(tb, err)
 	return token
 }
 
@@ -126,7 +118,7 @@ func TestExchange(t *testing.T) {
 	// A valid ticket is not enough, and the server's own token does not pass for the client's.
 	server := a.GSSAPI()
 	offer, done, err := server.Step(firstToken(t, newClient("").ticket, a.now()))
-	must(t, err)
+	testbed.Must(t, err)
 	_, _, err = server.Step(offer)
 	if wantError(t, err, "not signed"); done || server.Identity() != (sasl.Identity{}) {
 		t.Errorf("the client counts as %+v", server.Identity())
@@ -141,7 +133,7 @@ func TestTicketForAnAlias(t *testing.T) {
 		t.Error(principal, err)
 	}
 	other, err := NewAcceptor(write(t, t.TempDir()+"/keytab", keytabWith(t, filledKey('x'))), "HTTP/host")
-	must(t, err)
+	testbed.Must(t, err)
 	_, _, err = other.Negotiate(token)
 	wantError(t, err, "but this server is HTTP/host@R")
 }
@@ -158,7 +150,7 @@ func TestTokensThatAreRefused(t *testing.T) {
 	otherRealm, otherKey := *issue(t, "ann@OTHER", "HTTP/host@R", now), *good
 	otherRealm.client.realm, otherKey.key = "R", filledKey('x')
 	short, err := encode(tagAPRequest, apRequest{protocolVersion, tagAPRequest, flagBits(), rawField(3, good.encoded), types.EncryptedData{Cipher: []byte{1}}})
-	must(t, err)
+	testbed.Must(t, err)
 	for _, c := range []struct {
 		want  string
 		token []byte
@@ -188,7 +180,7 @@ func TestNothingIsDecryptedWithDES(t *testing.T) {
 	for _, id := range []int32{etypeID.DES_CBC_CRC, etypeID.DES_CBC_MD5} {
 		key := types.EncryptionKey{KeyType: id, KeyValue: []byte("8 bytes!")}
 		sealed, err := crypto.GetEncryptedData([]byte("an authenticator"), key, 1, 0)
-		must(t, err)
+		testbed.Must(t, err)
 		_, err = decrypt(sealed.Cipher, key, 1)
 		wantError(t, err, "DES")
 	}
@@ -214,10 +206,10 @@ func TestWrapTokensOfOtherLibraries(t *testing.T) {
 	t.Parallel()
 	client, server := session{key: filledKey('s'), sequence: 7}, session{key: filledKey('s'), sequence: 7, acceptor: true}
 	signed, err := client.wrap([]byte("payload"))
-	must(t, err)
+	testbed.Must(t, err)
 	header := idWrap + "\x02\xff\x00\x01\x00\x00" + string(signed[8:16])
 	sealed, err := crypto.GetEncryptedData([]byte("payload-"+header), client.key, keyusage.GSSAPI_INITIATOR_SEAL, 0)
-	must(t, err)
+	testbed.Must(t, err)
 	for _, token := range []string{string(signed), header + string(sealed.Cipher)} {
 		cut := len(token) - 12 // Windows and Heimdal rotate the end to the front
 		rotated := []byte(token[:7] + "\x0c" + token[8:16] + token[cut:] + token[16:cut])
@@ -263,7 +255,7 @@ func FuzzTokens(f *testing.F) {
 	a := testAcceptor(f)
 	token := firstToken(f, issue(f, "ann@R", "HTTP/host@R", a.now()), a.now())
 	wrapped, err := session{key: filledKey('s')}.wrap([]byte(noLayer))
-	must(f, err)
+	testbed.Must(f, err)
 	for _, seed := range [][]byte{nil, token, offerToken(token), wrapped} {
 		f.Add(seed)
 	}

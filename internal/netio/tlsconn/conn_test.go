@@ -19,15 +19,9 @@ import (
 
 	"github.com/gust-stream/gust/internal/identity/keystore"
 	"github.com/gust-stream/gust/internal/netio/tlsconn"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // sockets returns the ends of a TCP connection, and TLS settings for them.
 func sockets(t *testing.T) (near, far net.Conn, client, server *tls.Config) {
@@ -37,11 +31,11 @@ func sockets(t *testing.T) (near, far net.Conn, client, server *tls.Config) {
 	client, err := keystore.Client(key, trust)
 	server, err2 := keystore.Server(key, trust)
 	ln, err3 := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err, err2, err3)
+	testbed.Must(t, err, err2, err3)
 	near, err = new(net.Dialer).DialContext(t.Context(), "tcp", ln.Addr().String())
-	must(t, err)
+	testbed.Must(t, err)
 	far, err = ln.Accept()
-	must(t, err, ln.Close())
+	testbed.Must(t, err, ln.Close())
 	t.Cleanup(func() { _, _ = near.Close(), far.Close() })
 	return near, far, client, server
 }
@@ -54,7 +48,7 @@ func TestInterruptedWritesLeaveTheStreamIntact(t *testing.T) {
 		accepted <- conn
 	}()
 	sender, err := tlsconn.Client(near, client)
-	must(t, err)
+	testbed.Must(t, err)
 	receiver := <-accepted
 
 	var want []byte
@@ -69,7 +63,7 @@ func TestInterruptedWritesLeaveTheStreamIntact(t *testing.T) {
 	}
 	rest := slices.Concat(piece, make([]byte, 300_000))
 	want = append(want, rest[len(piece):]...)
-	must(t, sender.SetWriteDeadline(time.Unix(1, 0)))
+	testbed.Must(t, sender.SetWriteDeadline(time.Unix(1, 0)))
 	n, err := sender.Write(rest)
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatalf("a write after its deadline: %v", err)
@@ -83,9 +77,9 @@ func TestInterruptedWritesLeaveTheStreamIntact(t *testing.T) {
 		}
 		received <- got
 	}()
-	must(t, sender.SetWriteDeadline(time.Time{}))
+	testbed.Must(t, sender.SetWriteDeadline(time.Time{}))
 	_, err = sender.Write(rest[n:])
-	must(t, err, sender.CloseWrite())
+	testbed.Must(t, err, sender.CloseWrite())
 	if got := <-received; !bytes.Equal(got, want) {
 		t.Errorf("received %d bytes that differ from the %d that were sent", len(got), len(want))
 	}

@@ -24,9 +24,9 @@ import (
 func request(t *testing.T, builds *atomic.Int32, text string) Request {
 	t.Helper()
 	dir := testbed.OpenDir(t)
-	check(t, os.Chmod(testbed.Wheel(t, dir, "greeting", "TEXT = 'hello'"), 0o644))
+	testbed.Must(t, os.Chmod(testbed.Wheel(t, dir, "greeting", "TEXT = 'hello'"), 0o644))
 	b, err := Parse(filepath.Join(dir, Main), "--no-index\n-f .\n"+text)
-	check(t, err)
+	testbed.Must(t, err)
 	return Request{Bundle: b, Holder: "a", Interpreter: "python3", Environ: os.Environ(), Building: func() { builds.Add(1) }}
 }
 
@@ -53,7 +53,7 @@ func TestAnEnvironmentIsBuiltOnceAndRemovedWhenUnused(t *testing.T) {
 	}
 	all.Wait()
 	env, err := cache.Of("b")
-	check(t, err)
+	testbed.Must(t, err)
 	out, err := exec.CommandContext(t.Context(), filepath.Join(env, "bin", "python"), "-c", "import greeting; print(greeting.TEXT)").CombinedOutput()
 	if string(out) != "hello\n" || builds.Load() != 1 {
 		t.Fatalf("after %d builds: %s, %v", builds.Load(), out, err)
@@ -65,7 +65,7 @@ func TestAnEnvironmentIsBuiltOnceAndRemovedWhenUnused(t *testing.T) {
 		holder string
 		kept   bool
 	}{{later, "b", true}, {later, "b", true}, {later, "", true}, {time.Now(), "", true}, {later, "", false}} {
-		check(t, cache.Sweep(step.now, func(holder string) bool { return holder == step.holder }))
+		testbed.Must(t, cache.Sweep(step.now, func(holder string) bool { return holder == step.holder }))
 		if _, err := os.Stat(env); (err == nil) != step.kept {
 			t.Fatalf("after sweep %d: %v", i, err)
 		}
@@ -99,13 +99,14 @@ func TestEachOwnerBuildsItsOwnEnvironment(t *testing.T) {
 	for _, user := range []*osuser.Account{{Name: "ann", Home: "/nonexistent", UID: 60001, GID: 60001}, {Name: "bob", Home: "/nonexistent", UID: 60002, GID: 60001}} {
 		r.Owner, r.User = user.Name, user
 		env, err := cache.Ensure(t.Context(), r)
-		check(t, err)
+		testbed.Must(t, err)
 		installed, err := filepath.Glob(env + "/lib/*/site-packages/greeting.py")
 		if len(installed) != 1 {
 			t.Fatal(installed, err)
 		}
 		var s syscall.Stat_t
-		if check(t, syscall.Stat(installed[0], &s)); int(s.Uid) != user.UID {
+		testbed.Must(t, syscall.Stat(installed[0], &s))
+		if int(s.Uid) != user.UID {
 			t.Errorf("the package of %s belongs to user %d", user.Name, s.Uid)
 		}
 		other := &osuser.Account{UID: 60003, GID: 60001}
@@ -121,7 +122,7 @@ func TestWhatSeparatesEnvironments(t *testing.T) {
 		r := request(t, nil, "greeting==${VERSION}")
 		r.Owner, r.Variables = owner, variables
 		_, key, err := r.identify(t.Context())
-		check(t, err)
+		testbed.Must(t, err)
 		return key
 	}
 	plain := key("ann", nil)
@@ -140,13 +141,13 @@ func TestAHolderKeepsEachEnvironmentWhateverPipIsSetTo(t *testing.T) {
 	for _, variables := range []map[string]string{{"PIP_PREFIX": t.TempDir(), "PIP_ROOT": t.TempDir()}, {"PIP_TARGET": t.TempDir(), "PIP_USER": "1"}} {
 		r.Variables = variables
 		env, err := cache.Ensure(t.Context(), r)
-		check(t, err)
+		testbed.Must(t, err)
 		all = append(all, env)
 	}
 	for range 2 {
-		check(t, cache.Sweep(time.Now().Add(2*keepUnused), func(holder string) bool { return holder == r.Holder }))
+		testbed.Must(t, cache.Sweep(time.Now().Add(2*keepUnused), func(holder string) bool { return holder == r.Holder }))
 	}
 	for _, env := range all {
-		check(t, exec.CommandContext(t.Context(), filepath.Join(env, "bin", "python"), "-c", "import greeting").Run())
+		testbed.Must(t, exec.CommandContext(t.Context(), filepath.Join(env, "bin", "python"), "-c", "import greeting").Run())
 	}
 }

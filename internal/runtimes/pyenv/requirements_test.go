@@ -12,14 +12,9 @@ import (
 	"unicode/utf16"
 
 	"github.com/google/go-cmp/cmp"
-)
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/gust-stream/gust/internal/testbed"
+)
 
 // project writes files, and returns the path of requirements.txt among them.
 func project(t *testing.T, files map[string]string) string {
@@ -27,7 +22,7 @@ func project(t *testing.T, files map[string]string) string {
 	dir := t.TempDir()
 	for name, text := range files {
 		file := filepath.Join(dir, name)
-		check(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)))
+		testbed.Must(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)))
 	}
 	return filepath.Join(dir, Main)
 }
@@ -47,7 +42,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		inUTF16("a==1\r\nb>=2\r\n", binary.LittleEndian), inUTF16("a==1\nb>=2", binary.BigEndian),
 	} {
 		b, err := Read(project(t, map[string]string{Main: text}))
-		check(t, err)
+		testbed.Must(t, err)
 		if got := b.texts[Main]; got != "a==1\nb>=2\n" {
 			t.Errorf("%q is read as %q", text, got)
 		}
@@ -63,7 +58,7 @@ func TestLocalFilesAreCollected(t *testing.T) {
 		"more/base.txt": inUTF16("-c pins.txt\r\nwheels/y-1.whl\r\n", binary.LittleEndian), "more/pins.txt": "q<2",
 		"wheels/y-1.whl": "y", "wheels/notes.md": "", "my wheels/x-1.whl": "x",
 	}))
-	check(t, err)
+	testbed.Must(t, err)
 	want := map[string]string{
 		Main: "--no-index -f local-1\n-r included-2.txt\n-f /opt/wheels\n--extra-index-url https://example.com/a-c\n" +
 			`./local-5/x-1.whl[fast] ; os_name == "posix"` + "\n./local-6/y-1.whl[z] --hash=sha256:00\nu; platform_version != 'a/b'\n" +
@@ -75,9 +70,9 @@ func TestLocalFilesAreCollected(t *testing.T) {
 	}
 	// A supervisor reads what was packed.
 	dir := t.TempDir()
-	check(t, b.writeTo(dir))
+	testbed.Must(t, b.writeTo(dir))
 	again, err := Read(filepath.Join(dir, Main))
-	check(t, err)
+	testbed.Must(t, err)
 	if diff := cmp.Diff(b.Names(), again.Names()); diff != "" || len(again.archives) != 4 {
 		t.Error(diff, again.archives)
 	}

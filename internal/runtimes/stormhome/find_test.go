@@ -15,7 +15,7 @@ import (
 func TestFindOrder(t *testing.T) {
 	t.Parallel()
 	root, err := filepath.EvalSymlinks(t.TempDir())
-	must(t, err)
+	testbed.Must(t, err)
 	homes := []Home{
 		{"gust/storm-home", BesideBinary},
 		{"gust/build/storm-home/2.8.3", BesideBinary},
@@ -33,12 +33,12 @@ func TestFindOrder(t *testing.T) {
 		{"apache-storm-2.8.3", Usual},
 	}
 	for _, home := range homes {
-		must(t, os.MkdirAll(filepath.Join(root, home.Dir, workerLib), 0o700))
+		testbed.Must(t, os.MkdirAll(filepath.Join(root, home.Dir, workerLib), 0o700))
 	}
 	for _, dir := range []string{"own/bin", "links", "srv/apache [1]/bin"} {
-		must(t, os.MkdirAll(filepath.Join(root, dir), 0o700))
+		testbed.Must(t, os.MkdirAll(filepath.Join(root, dir), 0o700))
 	}
-	must(t, os.WriteFile(root+"/own/bin/storm", nil, 0o600), os.WriteFile(root+"/srv/apache [1]/bin/storm", nil, 0o600),
+	testbed.Must(t, os.WriteFile(root+"/own/bin/storm", nil, 0o600), os.WriteFile(root+"/srv/apache [1]/bin/storm", nil, 0o600),
 		os.Symlink("../srv/apache [1]/bin/storm", root+"/links/storm"), SetDefault(root+"/data", "2.8.3"), SetDefault(root+"/data", "2.6.4"))
 	m := Machine{Binary: root + "/gust/bin/gust", DataDir: root + "/data", Path: root + "/own/bin:.:" + root + "/links", Root: root}
 	for _, want := range homes {
@@ -51,7 +51,7 @@ func TestFindOrder(t *testing.T) {
 		if got := asRoot.Find(); strings.Contains(got.Dir, "var/lib/storm") {
 			t.Errorf("root takes %s, which topologies can write", got.Dir)
 		}
-		must(t, os.Remove(filepath.Join(want.Dir, workerLib)))
+		testbed.Must(t, os.Remove(filepath.Join(want.Dir, workerLib)))
 	}
 	if got := m.Find(); got != (Home{}) {
 		t.Errorf("found %v where there is none", got)
@@ -85,7 +85,7 @@ func TestFindJava(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
-			must(t, os.Mkdir(home+"/bin", 0o700), os.WriteFile(home+"/release", []byte(test.release), 0o600),
+			testbed.Must(t, os.Mkdir(home+"/bin", 0o700), os.WriteFile(home+"/release", []byte(test.release), 0o600),
 				testbed.WriteProgram(home+"/bin/java", []byte("#!/bin/sh\n"+test.script+"\n")))
 			t.Setenv("JAVA_HOME", home)
 			java, err := FindJava(t.Context(), test.storm)

@@ -39,19 +39,12 @@ for artifact in storm-client storm-server storm-core; do
 done
 `
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func smallJar(t *testing.T, entry string) []byte {
 	t.Helper()
 	var jar bytes.Buffer
 	out := zip.NewWriter(&jar)
 	_, err := out.Create(entry)
-	must(t, err, out.Close())
+	testbed.Must(t, err, out.Close())
 	return jar.Bytes()
 }
 
@@ -60,7 +53,7 @@ func withMaven(t *testing.T) Request {
 	t.Helper()
 	testbed.NeedProgram(t, "java", "make setup")
 	tools := t.TempDir()
-	must(t, testbed.WriteProgram(filepath.Join(tools, "mvn"), []byte(standInMaven)), os.WriteFile(filepath.Join(tools, "a.jar"), smallJar(t, "A"), 0o600))
+	testbed.Must(t, testbed.WriteProgram(filepath.Join(tools, "mvn"), []byte(standInMaven)), os.WriteFile(filepath.Join(tools, "a.jar"), smallJar(t, "A"), 0o600))
 	t.Setenv("PATH", tools+":"+os.Getenv("PATH"))
 	t.Setenv("JAR", filepath.Join(tools, "a.jar"))
 	t.Setenv("CALLS", filepath.Join(tools, "calls"))
@@ -78,7 +71,7 @@ func install(t *testing.T, r Request, want Outcome) {
 	if got, err := Install(t.Context(), r); err != nil || got != want {
 		t.Fatalf("Install: %q, %v; want %q", got, err, want)
 	}
-	must(t, CheckFully(r.Dir))
+	testbed.Must(t, CheckFully(r.Dir))
 	if work, _ := filepath.Glob(filepath.Join(r.Dir, workPrefix+"*")); len(work) > 0 {
 		t.Errorf("left behind: %v", work)
 	}
@@ -105,7 +98,7 @@ func TestInstallShowsProgressAndIsIdempotent(t *testing.T) {
 	}
 	r.WorkersOnly = false
 	install(t, r, Completed)
-	must(t, CheckServer(r.Dir))
+	testbed.Must(t, CheckServer(r.Dir))
 	install(t, r, Unchanged)
 	if calls() != 2 {
 		t.Errorf("%d calls of Maven, want one for each of two libraries", calls())
@@ -125,9 +118,9 @@ func TestHalfMadeHomeIsNamedAndCompleted(t *testing.T) {
 			install(t, r, Created)
 			own := []string{"conf/storm.yaml", "extlib/plug.jar", "storm-local/blobs/a", "lib/own.jar"}
 			for _, name := range own {
-				must(t, writeFile(r.Dir, filepath.Join(r.Dir, name), []byte("mine")))
+				testbed.Must(t, writeFile(r.Dir, filepath.Join(r.Dir, name), []byte("mine")))
 			}
-			must(t, harm(r.Dir))
+			testbed.Must(t, harm(r.Dir))
 			if err := Check(r.Dir); err == nil || !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "gust storm-home 2.8.3 --dir "+r.Dir) {
 				t.Errorf("Check: %v", err)
 			}
@@ -145,9 +138,9 @@ func TestPatchedAndUpgradedJarsAreNoDamage(t *testing.T) {
 	r := withMaven(t)
 	install(t, r, Created)
 	lib := filepath.Join(r.Dir, workerLib)
-	must(t, os.WriteFile(lib+"/storm-client-2.8.3.jar", smallJar(t, "Patched"), 0o600), os.Rename(lib+"/kryo-5.jar", lib+"/kryo-6.jar"))
+	testbed.Must(t, os.WriteFile(lib+"/storm-client-2.8.3.jar", smallJar(t, "Patched"), 0o600), os.Rename(lib+"/kryo-5.jar", lib+"/kryo-6.jar"))
 	install(t, r, Unchanged)
-	must(t, os.Remove(lib+"/storm-client-2.8.3.jar"))
+	testbed.Must(t, os.Remove(lib+"/storm-client-2.8.3.jar"))
 	install(t, r, Completed)
 	if diff := cmp.Diff([]string{"kryo-6.jar", "storm-client-2.8.3.jar"}, jarsIn(lib)); diff != "" {
 		t.Errorf("after a repair (-want +got):\n%s", diff)
@@ -157,7 +150,7 @@ func TestPatchedAndUpgradedJarsAreNoDamage(t *testing.T) {
 func TestHomeOfTheFirstReleaseStays(t *testing.T) {
 	r := withMaven(t)
 	install(t, r, Created)
-	must(t, os.WriteFile(filepath.Join(r.Dir, markName), []byte("layout 1\n"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(r.Dir, markName), []byte("layout 1\n"), 0o600))
 	install(t, r, Unchanged)
 }
 
@@ -172,7 +165,7 @@ func TestFailureAfterTheFirstDownloadLeavesNothing(t *testing.T) {
 
 func TestInterruptionLeavesNothing(t *testing.T) {
 	r := withMaven(t)
-	must(t, os.WriteFile(os.Getenv("HOLD"), nil, 0o600))
+	testbed.Must(t, os.WriteFile(os.Getenv("HOLD"), nil, 0o600))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	r.Progress = func(p Progress) {
@@ -207,7 +200,7 @@ func TestSecondInstallationWaitsForTheFirst(t *testing.T) {
 	for name, firstFails := range map[string]bool{"FirstSucceeds": false, "FirstIsInterrupted": true} {
 		t.Run(name, func(t *testing.T) {
 			first := withMaven(t)
-			must(t, os.WriteFile(os.Getenv("HOLD"), nil, 0o600))
+			testbed.Must(t, os.WriteFile(os.Getenv("HOLD"), nil, 0o600))
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
 			ended := make(chan error, 1)
@@ -217,7 +210,7 @@ func TestSecondInstallationWaitsForTheFirst(t *testing.T) {
 			}()
 			limited, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			must(t, testbed.Await(limited, "Maven to be called", 10*time.Millisecond, func() (bool, error) { return calls() > 0, nil }))
+			testbed.Must(t, testbed.Await(limited, "Maven to be called", 10*time.Millisecond, func() (bool, error) { return calls() > 0, nil }))
 			second, want, waits := first, Unchanged, 0
 			if firstFails {
 				want = Created
@@ -227,7 +220,7 @@ func TestSecondInstallationWaitsForTheFirst(t *testing.T) {
 					if waits++; firstFails {
 						interrupt()
 					}
-					must(t, os.Remove(os.Getenv("HOLD")))
+					testbed.Must(t, os.Remove(os.Getenv("HOLD")))
 				}
 			}
 			install(t, second, want)

@@ -14,16 +14,10 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
-
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
-}
 
 func list(names ...any) []any { return names }
 
@@ -50,7 +44,7 @@ func TestMappers(t *testing.T) {
 		{"X509CertOrKerberos", "bob/h@R", "bob"},
 	} {
 		m, err := NewMapper(config.Conf{config.StormPrincipalTolocal: authPackage + c.class + "PrincipalToLocal", certificateKey: `^user\.(.+)$`}, nil)
-		must(t, err)
+		testbed.Must(t, err)
 		if got, err := m.ToLocal(t.Context(), c.principal); got != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("%+v: %q, %v", c, got, err)
 		}
@@ -92,9 +86,9 @@ func TestAuthorizers(t *testing.T) {
 	} {
 		conf := withGroups(c.conf)
 		groups, err := NewGroups(conf, nil)
-		must(t, err)
+		testbed.Must(t, err)
 		a, err := NewAuthorizer(conf, "key", AuthorizerPackage+c.class+"Authorizer", Environment{Groups: groups})
-		must(t, err)
+		testbed.Must(t, err)
 		for i, operation := range operations {
 			got, _ := a.Permit(t.Context(), Caller{User: "ann", Principal: "ann@R"}, operation, TopologyConf(conf, c.topology))
 			anonymous, _ := a.Permit(t.Context(), Caller{}, operation, c.topology)
@@ -113,7 +107,7 @@ func TestImpersonation(t *testing.T) {
 		"proxy": map[string]any{"hosts": list("*"), "groups": list("*")},
 	}}
 	groups, err := NewGroups(withGroups(nil), nil)
-	must(t, err)
+	testbed.Must(t, err)
 	a := newImpersonation(acl, groups)
 	for c, want := range map[Caller]bool{
 		{User: "bob"}: true,
@@ -153,7 +147,7 @@ func TestIdentify(t *testing.T) {
 		{supervisor, rpc.PeerInfo{Principal: "CN=ui", ActingAs: "CN=bob"}, "", "refused"},
 	} {
 		g, err := New(conf, Options{Key: c.key, Authenticates: true})
-		must(t, err)
+		testbed.Must(t, err)
 		caller, err := g.identify(t.Context(), c.peer, c.named)
 		if (err != nil) != (c.want == "refused") || err == nil && caller.String() != c.want {
 			t.Errorf("%#v: %s, %v", c, caller, err)
@@ -179,7 +173,7 @@ func TestFunctionACLIsReloaded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		write := func(text string) {
-			must(t, os.WriteFile(filepath.Join(dir, "drpc-auth-acl.yaml"), []byte(text), 0o600))
+			testbed.Must(t, os.WriteFile(filepath.Join(dir, "drpc-auth-acl.yaml"), []byte(text), 0o600))
 			<-time.After(aclAge)
 		}
 		if _, err := newFunctionACL(nil, dir); err == nil {
@@ -188,9 +182,9 @@ func TestFunctionACLIsReloaded(t *testing.T) {
 		const entry = "drpc.authorizer.acl:\n  f:\n    client.users: [%s]\n    invocation.user: bob\n"
 		write(fmt.Sprintf(entry, "ann"))
 		lenient, err := newFunctionACL(nil, dir)
-		must(t, err)
+		testbed.Must(t, err)
 		strict, err := newFunctionACL(config.Conf{config.DrpcAuthorizerAclStrict: true}, dir)
-		must(t, err)
+		testbed.Must(t, err)
 		expect := func(a Authorizer, user, operation, function string, want bool) {
 			t.Helper()
 			if got, _ := a.Permit(t.Context(), Caller{User: user}, operation, config.Conf{FunctionKey: function}); got != want {
@@ -260,7 +254,7 @@ func TestNormalizeBlobMeta(t *testing.T) {
 
 func FuzzNames(f *testing.F) {
 	args, err := rpc.Encode(f.Context(), OnBehalfOf("ann", &storm.NimbusGetTopologyConfArgs{ID: "t"}))
-	must(f, err)
+	testbed.Must(f, err)
 	if id, err := FirstString(f.Context(), args); namedUser(args) != "ann" || id != "t" || err != nil {
 		f.Errorf("the call is for %q about %q: %v", namedUser(args), id, err)
 	}

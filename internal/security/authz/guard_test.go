@@ -58,16 +58,16 @@ func TestGuard(t *testing.T) {
 	dir := t.TempDir()
 	conf := config.Merge(digesttest.Conf(t, "ann"), config.Conf{config.GustAuditDir: dir})
 	trail, err := audit.Open(conf, "nimbus", "", zap.NewNop())
-	must(t, err)
-	defer func() { must(t, trail.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, trail.Close()) }()
 	gate, err := New(conf, Options{Key: config.NimbusAuthorizer, Authenticates: true, Audit: trail})
-	must(t, err)
+	testbed.Must(t, err)
 	cfg := rpc.Config{Addr: "127.0.0.1:0", FrameTimeout: time.Minute}
-	must(t, thriftauth.Serve(conf, thriftauth.Nimbus, tokens{}, &cfg))
+	testbed.Must(t, thriftauth.Serve(conf, thriftauth.Nimbus, tokens{}, &cfg))
 	gate.Protect(&cfg, heartbeatRules)
 	server := rpc.New(cfg, storm.NewNimbusProcessor(admitting{}), zap.NewNop())
 	addr, err := server.Listen()
-	must(t, err)
+	testbed.Must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -90,7 +90,7 @@ func TestGuard(t *testing.T) {
 		t.Fatal("an unknown user has logged in")
 	}
 	var text []byte
-	must(t, testbed.Await(ctx, "the failed login is recorded", time.Millisecond, func() (_ bool, err error) {
+	testbed.Must(t, testbed.Await(ctx, "the failed login is recorded", time.Millisecond, func() (_ bool, err error) {
 		text, err = os.ReadFile(filepath.Join(dir, "nimbus.log"))
 		return strings.Contains(string(text), `"host":"127.0.0.1","operation":"handshake","allowed":false`), err
 	}))

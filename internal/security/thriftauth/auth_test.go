@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/certtest"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -64,15 +65,15 @@ func serve(t *testing.T, conf config.Conf, port thriftauth.Port) server {
 	t.Helper()
 	s := server{T: t, refused: make(chan error, 64)}
 	cfg := rpc.Config{Addr: "127.0.0.1:0", FrameTimeout: patience, Refused: func(_ rpc.PeerInfo, err error) { s.refused <- err }}
-	must(t, thriftauth.Serve(conf, port, oneToken{}, &cfg))
+	testbed.Must(t, thriftauth.Serve(conf, port, oneToken{}, &cfg))
 	running := rpc.New(cfg, storm.NewNimbusProcessor(mirror{}), zap.NewNop())
 	addr, err := running.Listen()
-	must(t, err)
+	testbed.Must(t, err)
 	_, number, _ := net.SplitHostPort(addr.String())
 	s.addr = "localhost:" + number
 	ended := make(chan error, 1)
 	go func() { ended <- running.Run(t.Context()) }()
-	t.Cleanup(func() { must(t, <-ended) })
+	t.Cleanup(func() { testbed.Must(t, <-ended) })
 	return s
 }
 
@@ -83,7 +84,7 @@ func (s server) says(client *thriftauth.Client, want string) {
 	conn, err := rpc.Dial(s.Context(), s.addr, client.Config(rpc.ClientConfig{ConnectTimeout: patience}))
 	if err == nil {
 		got, err = storm.NewNimbusClient(conn).GetNimbusConf(s.Context())
-		must(s.T, conn.Close())
+		testbed.Must(s.T, conn.Close())
 	}
 	if got != want && (err == nil || !strings.Contains(err.Error(), want)) {
 		s.Errorf("got %q, %v; want %q", got, err, want)
@@ -105,17 +106,10 @@ func (s server) reports(want string) {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func file(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "jaas.conf")
-	must(t, os.WriteFile(path, []byte(text), 0o600))
+	testbed.Must(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
@@ -134,7 +128,7 @@ func TestDigest(t *testing.T) {
 	conf := digestConf(clients)
 	nimbus := serve(t, digestConf(servers), thriftauth.Nimbus)
 	ann, err := thriftauth.NewClient(conf, thriftauth.Nimbus)
-	must(t, err)
+	testbed.Must(t, err)
 	nimbus.says(ann, "DIGEST-MD5|ann||")
 	nimbus.says(ann.As("bob"), "DIGEST-MD5|ann|bob|")
 	nimbus.says(thriftauth.LazyClient(config.Merge(conf, config.Conf{config.StormDoAsUser: "bob"}), thriftauth.Nimbus), "DIGEST-MD5|ann|bob|")
@@ -148,12 +142,12 @@ func TestDigest(t *testing.T) {
 		other.says(thriftauth.WorkerClient(conf, port).WithToken(token), map[bool]string{true: "is not accepted", false: "token|ann||words-1"}[port == thriftauth.DRPC])
 	}
 
-	must(t, os.Rename(file(t, digestSection("StormServer", `user_ann="two"`)), servers))
+	testbed.Must(t, os.Rename(file(t, digestSection("StormServer", `user_ann="two"`)), servers))
 	nimbus.says(ann, "the user name or the password is not accepted")
 	nimbus.reports(`wrong password for "ann"`)
-	must(t, os.Rename(file(t, digestSection("StormClient", `username="ann" password="two"`)), clients))
+	testbed.Must(t, os.Rename(file(t, digestSection("StormClient", `username="ann" password="two"`)), clients))
 	nimbus.says(ann, "DIGEST-MD5|ann||")
-	must(t, os.Remove(servers))
+	testbed.Must(t, os.Remove(servers))
 	nimbus.says(ann, "cannot check logins now")
 	nimbus.reports(servers)
 }
@@ -173,25 +167,25 @@ func TestADRPCConnectionEndsWithItsToken(t *testing.T) {
 	conf := digestConf(file(t, digestSection("StormServer", `user_ann="one"`)))
 	var tokens revocable
 	cfg := rpc.Config{Addr: "127.0.0.1:0", FrameTimeout: patience}
-	must(t, thriftauth.Serve(conf, thriftauth.DRPCInvocations, &tokens, &cfg))
+	testbed.Must(t, thriftauth.Serve(conf, thriftauth.DRPCInvocations, &tokens, &cfg))
 	cfg.CheckTokenEvery = 0
 	running := rpc.New(cfg, storm.NewNimbusProcessor(mirror{}), zap.NewNop())
 	addr, err := running.Listen()
-	must(t, err)
+	testbed.Must(t, err)
 	ended := make(chan error, 1)
 	go func() { ended <- running.Run(t.Context()) }()
-	t.Cleanup(func() { must(t, <-ended) })
+	t.Cleanup(func() { testbed.Must(t, <-ended) })
 	client := thriftauth.WorkerClient(conf, thriftauth.DRPCInvocations).WithToken(token)
 	conn, err := rpc.Dial(t.Context(), addr.String(), client.Config(rpc.ClientConfig{ConnectTimeout: patience}))
-	must(t, err)
+	testbed.Must(t, err)
 	defer func() { _ = conn.Close() }() // The server has closed it.
 	call := func() error {
 		_, err := storm.NewNimbusClient(conn).GetNimbusConf(t.Context())
 		return err
 	}
-	must(t, call())
+	testbed.Must(t, call())
 	tokens.err.Store(new(fmt.Errorf("%w: no ZooKeeper", thriftauth.ErrUndecided)))
-	must(t, call())
+	testbed.Must(t, call())
 	tokens.err.Store(new(errors.New("the topology was killed")))
 	if call() == nil {
 		t.Error("the connection has outlasted its token")
@@ -203,7 +197,7 @@ func TestPlainAndUnenforcedTransports(t *testing.T) {
 	conf := config.Conf{config.StormThriftTransport: digestClass, config.NimbusThriftTransport: classes + "plain.PlainSaslTransportPlugin"}
 	client := thriftauth.LazyClient(conf, thriftauth.Nimbus)
 	exchange, err := client.Start(t.Context(), "a")
-	must(t, err)
+	testbed.Must(t, err)
 	stated, _, _ := exchange.Step(nil)
 	serve(t, conf, thriftauth.Nimbus).says(client, "PLAIN|"+strings.Split(string(stated), "\x00")[1]+"||")
 	conf[config.GustUnenforcedKeys] = []any{config.StormThriftTransport}
@@ -232,20 +226,20 @@ func TestCertificatesAreCheckedAndRenewed(t *testing.T) {
 		conf := stormTLS(daemon, serverKey, clientKey, ca.Trust, ca.Trust)
 		s := serve(t, conf, port)
 		client, err := thriftauth.NewClient(conf, port)
-		must(t, err)
+		testbed.Must(t, err)
 		s.says(client, "certificate|CN=ann||")
 		s.says(nil, "this port requires TLS")
 
-		must(t, os.Rename(ca.Issue(t, "ann", -time.Hour), clientKey))
+		testbed.Must(t, os.Rename(ca.Issue(t, "ann", -time.Hour), clientKey))
 		s.says(client, "expired certificate")
 		s.reports(`"CN=ann": tls: failed to verify certificate: x509: certificate has expired`)
-		must(t, os.Rename(next.Issue(t, "bob", time.Hour), clientKey))
+		testbed.Must(t, os.Rename(next.Issue(t, "bob", time.Hour), clientKey))
 		s.says(client, "unknown certificate authority")
-		must(t, os.Rename(ca.Issue(t, "server", -time.Hour), serverKey))
+		testbed.Must(t, os.Rename(ca.Issue(t, "server", -time.Hour), serverKey))
 		s.says(client, "check the server's certificate: x509: certificate has expired")
 		s.reports(serverKey + " expired at")
 
-		must(t, errors.Join(os.Rename(next.Issue(t, "server", time.Hour), serverKey), os.Rename(next.Trust, ca.Trust)))
+		testbed.Must(t, errors.Join(os.Rename(next.Issue(t, "server", time.Hour), serverKey), os.Rename(next.Trust, ca.Trust)))
 		s.says(client, "certificate|CN=bob||")
 	}
 }

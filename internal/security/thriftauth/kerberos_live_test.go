@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 )
 
@@ -31,7 +32,7 @@ func TestKerberos(t *testing.T) {
 	}
 	nimbus, supervisor := serve(t, conf, thriftauth.Nimbus), serve(t, conf, thriftauth.Supervisor)
 	client, err := thriftauth.NewClient(conf, thriftauth.Nimbus)
-	must(t, err)
+	testbed.Must(t, err)
 	ann := "GSSAPI|ann@" + kdc.Realm
 	nimbus.says(client, ann+"||")
 	nimbus.says(client.As("bob"), ann+"|bob|")
@@ -40,12 +41,12 @@ func TestKerberos(t *testing.T) {
 	supervisor.says(thriftauth.WorkerClient(conf, thriftauth.Supervisor).WithToken(token), "token|ann||words-1")
 
 	kdc.Rotate(t, keytab, "storm/localhost")
-	must(t, os.Rename(file(t, own+section("StormClient", kdc.Keytab(t, "bob"), "bob")), path))
+	testbed.Must(t, os.Rename(file(t, own+section("StormClient", kdc.Keytab(t, "bob"), "bob")), path))
 	bob := "GSSAPI|bob@" + kdc.Realm + "||"
 	nimbus.says(client, bob)
 
 	cached := thriftauth.LazyClient(conf, thriftauth.Nimbus)
-	must(t, os.Chtimes(path, time.Time{}, time.Unix(1, 0)))
+	testbed.Must(t, os.Chtimes(path, time.Time{}, time.Unix(1, 0)))
 	nimbus.says(cached, bob)
 	kdc.Stop()
 	nimbus.says(cached, bob)

@@ -31,13 +31,6 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func noon() time.Time { return time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC) }
 
 // reporterOf returns a reporter of fixed metrics that started ten seconds before noon.
@@ -72,7 +65,7 @@ func hostile() (metrics []Metric) {
 func TestConsole(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
-	must(t, reporterOf(spec.Reporter{Kind: spec.Console}, &out, oneOfEach()...).report(t.Context(), noon()))
+	testbed.Must(t, reporterOf(spec.Reporter{Kind: spec.Console}, &out, oneOfEach()...).report(t.Context(), noon()))
 	want := `3/4/26, 12:00:00 PM ============================================================
 
 -- Gauges ----------------------------------------------------------------------
@@ -118,14 +111,14 @@ t
 	}
 
 	out.Reset()
-	must(t, reporterOf(spec.Reporter{Kind: spec.Console}, &out, hostile()...).report(t.Context(), noon()))
+	testbed.Must(t, reporterOf(spec.Reporter{Kind: spec.Console}, &out, hostile()...).report(t.Context(), noon()))
 	if text := out.String(); strings.Count(text, "\n") != 5+2*len(hostile()) || strings.ContainsAny(text, "\r\x1b\x00\u2028\u0085") {
 		t.Errorf("hostile names give %q", text)
 	}
 
 	out.Reset()
 	settings := spec.Reporter{Kind: spec.Console, Dimensions: true, Filter: regexp.MustCompile("^short$")}
-	must(t, reporterOf(settings, &out, Metric{Name: "long", Short: "short", Value: 1, Of: Dimensions{Component: "a\nb", Task: 2}}).report(t.Context(), noon()))
+	testbed.Must(t, reporterOf(settings, &out, Metric{Name: "long", Short: "short", Value: 1, Of: Dimensions{Component: "a\nb", Task: 2}}).report(t.Context(), noon()))
 	if text := out.String(); !strings.Contains(text, "componentId : a-b\n") || !strings.Contains(text, "\nshort\n") {
 		t.Errorf("with dimensions: %s", text)
 	}
@@ -134,7 +127,7 @@ t
 func TestCSV(t *testing.T) {
 	t.Parallel()
 	r := reporterOf(spec.Reporter{Kind: spec.CSV, Dir: filepath.Join(t.TempDir(), "new")}, nil, oneOfEach()...)
-	must(t, r.report(t.Context(), noon()), r.report(t.Context(), noon().Add(time.Minute)))
+	testbed.Must(t, r.report(t.Context(), noon()), r.report(t.Context(), noon().Add(time.Minute)))
 	for name, want := range map[string]string{
 		"g.f": "t,value\n1772625600,0.1\n1772625660,0.1\n",
 		"c":   "t,count\n1772625600,7\n1772625660,7\n",
@@ -153,7 +146,7 @@ func TestCSVStaysInItsDirectory(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	dir, outside := filepath.Join(root, "a", "b"), filepath.Join(root, "outside")
-	must(t, os.MkdirAll(dir, 0o755), os.WriteFile(outside, nil, 0o600), os.Symlink(outside, filepath.Join(dir, "link.csv")),
+	testbed.Must(t, os.MkdirAll(dir, 0o755), os.WriteFile(outside, nil, 0o600), os.Symlink(outside, filepath.Join(dir, "link.csv")),
 		syscall.Mkfifo(filepath.Join(dir, "pipe.csv"), 0o600))
 	metrics := append(hostile(), Metric{Name: "link", Value: 1}, Metric{Name: "pipe", Value: 1})
 	if err := reporterOf(spec.Reporter{Kind: spec.CSV, Dir: dir}, nil, metrics...).report(t.Context(), noon()); err == nil {
@@ -172,7 +165,7 @@ func TestCSVStaysInItsDirectory(t *testing.T) {
 func listen(t *testing.T, port int) (net.Listener, spec.Reporter) {
 	t.Helper()
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	return l, spec.Reporter{Kind: spec.Graphite, Host: "127.0.0.1", Port: port}
 }
@@ -180,16 +173,16 @@ func listen(t *testing.T, port int) (net.Listener, spec.Reporter) {
 func receive(t *testing.T, l net.Listener) string {
 	t.Helper()
 	conn, err := l.Accept()
-	must(t, err)
+	testbed.Must(t, err)
 	text, err := io.ReadAll(conn)
-	must(t, err, conn.Close())
+	testbed.Must(t, err, conn.Close())
 	return string(text)
 }
 
 func TestGraphite(t *testing.T) {
 	t.Parallel()
 	l, settings := listen(t, testbed.Port(t))
-	must(t, reporterOf(settings, nil, hostile()...).report(t.Context(), noon()))
+	testbed.Must(t, reporterOf(settings, nil, hostile()...).report(t.Context(), noon()))
 	text := receive(t, l)
 	if strings.Count(text, "\n") != len(hostile()) || len(strings.Fields(text)) != 3*len(hostile()) || !strings.Contains(text, "\na-forged-1-1-b.count 1 ") {
 		t.Errorf("hostile names give %q", text)
@@ -197,7 +190,7 @@ func TestGraphite(t *testing.T) {
 
 	settings.Prefix, settings.Filter = "p", regexp.MustCompile("^[^t]")
 	metrics := append(oneOfEach(), Metric{Name: "nan", Value: math.NaN()}, Metric{Name: "own", Path: "host", Value: int64(1)})
-	must(t, reporterOf(settings, nil, metrics...).report(t.Context(), noon()))
+	testbed.Must(t, reporterOf(settings, nil, metrics...).report(t.Context(), noon()))
 	want := "p.g.f 0.10\np.g.i 3\np.host.own 1\np.c.count 7\np.m.count 5\np.m.mean_rate 0.50\np.m.m1_rate 0.50\np.m.m5_rate 0.50\np.m.m15_rate 0.50\n"
 	if diff := cmp.Diff(strings.ReplaceAll(want, "\n", " 1772625600\n"), receive(t, l)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -208,11 +201,11 @@ func TestGraphiteOverUDP(t *testing.T) {
 	t.Parallel()
 	port := testbed.Port(t)
 	server, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() { _ = server.Close() })
 	r := reporterOf(spec.Reporter{Kind: spec.Graphite, Host: "localhost", Port: port, UDP: true}, nil,
 		Metric{Name: "a", Value: 1}, Metric{Name: strings.Repeat("b", 1<<17), Value: 2}, Metric{Name: "c", Value: 3})
-	must(t, r.report(t.Context(), noon()), server.SetDeadline(time.Now().Add(2*time.Minute)))
+	testbed.Must(t, r.report(t.Context(), noon()), server.SetDeadline(time.Now().Add(2*time.Minute)))
 	for _, want := range []string{"a 1 1772625600\n", "c 3 1772625600\n"} {
 		datagram := make([]byte, 100)
 		if n, err := server.Read(datagram); string(datagram[:n]) != want {
@@ -229,7 +222,7 @@ func TestGraphiteThatIsDownLosesOnlyThoseReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	l, _ := listen(t, port)
-	must(t, r.report(t.Context(), noon().Add(time.Second)))
+	testbed.Must(t, r.report(t.Context(), noon().Add(time.Second)))
 	if text := receive(t, l); text != "a 1 1772625601\n" {
 		t.Errorf("got %q", text)
 	}
@@ -252,7 +245,7 @@ func TestGraphiteThatNeverReads(t *testing.T) {
 	ended := make(chan struct{})
 	go func() { Run(ctx, r); close(ended) }()
 	conn, err := l.Accept()
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	stop()
 	<-ended
@@ -297,7 +290,7 @@ func TestSettingsWithoutEffectAreLogged(t *testing.T) {
 		"report.dimensions.enabled must be": {"class": prefix + "ConsoleStormReporter", "report.dimensions.enabled": "true"},
 	} {
 		settings, err := spec.Parse(entry)
-		must(t, err)
+		testbed.Must(t, err)
 		core, logs := observer.New(zap.WarnLevel)
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()

@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // Authority signs certificates.
@@ -31,7 +33,7 @@ func New(tb testing.TB) *Authority {
 	tb.Helper()
 	a := &Authority{Trust: filepath.Join(tb.TempDir(), "trust.pem"), key: newKey(tb), certificate: template("authority", time.Hour)}
 	a.certificate.IsCA, a.certificate.BasicConstraintsValid, a.certificate.KeyUsage = true, true, x509.KeyUsageCertSign
-	check(tb, os.WriteFile(a.Trust, a.sign(tb, a.certificate, a.key), 0o600))
+	testbed.Must(tb, os.WriteFile(a.Trust, a.sign(tb, a.certificate, a.key), 0o600))
 	return a
 }
 
@@ -41,16 +43,16 @@ func (a *Authority) Issue(tb testing.TB, name string, life time.Duration, hosts 
 	key, certificate := newKey(tb), template(name, life)
 	certificate.DNSNames = hosts
 	private, err := x509.MarshalPKCS8PrivateKey(key)
-	check(tb, err)
+	testbed.Must(tb, err)
 	path := filepath.Join(tb.TempDir(), "key.pem")
-	check(tb, os.WriteFile(path, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), a.sign(tb, certificate, key)...), 0o600))
+	testbed.Must(tb, os.WriteFile(path, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), a.sign(tb, certificate, key)...), 0o600))
 	return path
 }
 
 func (a *Authority) sign(tb testing.TB, certificate *x509.Certificate, key *ecdsa.PrivateKey) []byte {
 	tb.Helper()
 	der, err := x509.CreateCertificate(rand.Reader, certificate, a.certificate, key.Public(), a.key)
-	check(tb, err)
+	testbed.Must(tb, err)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 }
 
@@ -61,13 +63,6 @@ func template(name string, life time.Duration) *x509.Certificate {
 func newKey(tb testing.TB) *ecdsa.PrivateKey {
 	tb.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	check(tb, err)
+	testbed.Must(tb, err)
 	return key
-}
-
-func check(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
 }

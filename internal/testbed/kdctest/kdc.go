@@ -80,11 +80,11 @@ func StartRealm(tb testing.TB, realm string) *KDC {
 	tb.Helper()
 	testbed.NeedProgram(tb, program("krb5kdc"), "make kdc")
 	dir, err := os.MkdirTemp("/tmp", "gust-kdc-") //nolint:usetesting // other users cannot enter tb.TempDir
-	check(tb, err)
-	tb.Cleanup(func() { check(tb, os.RemoveAll(dir)) })
-	check(tb, os.Chmod(dir, 0o755))
+	testbed.Must(tb, err)
+	tb.Cleanup(func() { testbed.Must(tb, os.RemoveAll(dir)) })
+	testbed.Must(tb, os.Chmod(dir, 0o755))
 	k, err := open(dir, realm)
-	check(tb, err)
+	testbed.Must(tb, err)
 	tb.Cleanup(k.Stop)
 	return k
 }
@@ -153,7 +153,7 @@ func (k *KDC) Close() { k.Stop() }
 func (k *KDC) Restart(tb testing.TB) {
 	tb.Helper()
 	k.Stop()
-	check(tb, k.start())
+	testbed.Must(tb, k.start())
 }
 
 // Env returns the variables with which gust and MIT's programs use this realm. Java needs -Djava.security.krb5.conf instead.
@@ -226,7 +226,7 @@ func (k *KDC) NewCache(principal string, options ...string) (string, error) {
 func (k *KDC) Keytab(tb testing.TB, principals ...string) string {
 	tb.Helper()
 	path, err := k.NewKeytab(principals...)
-	check(tb, err)
+	testbed.Must(tb, err)
 	return path
 }
 
@@ -234,19 +234,12 @@ func (k *KDC) Keytab(tb testing.TB, principals ...string) string {
 func (k *KDC) Cache(tb testing.TB, principal string, options ...string) string {
 	tb.Helper()
 	path, err := k.NewCache(principal, options...)
-	check(tb, err)
+	testbed.Must(tb, err)
 	return path
 }
 
 // Rotate gives a principal new keys, and adds them to a keytab, in which the old keys stay.
 func (k *KDC) Rotate(tb testing.TB, keytab, principal string) {
 	tb.Helper()
-	check(tb, k.Admin("ktadd -k "+keytab+" "+principal))
-}
-
-func check(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testbed.Must(tb, k.Admin("ktadd -k "+keytab+" "+principal))
 }

@@ -22,13 +22,6 @@ import (
 	"github.com/gust-stream/gust/zookeeper/server"
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // site is a ZooKeeper server.
 type site struct {
 	t       *testing.T
@@ -38,9 +31,9 @@ type site struct {
 func newSite(t *testing.T) site {
 	t.Helper()
 	zk, err := server.New(server.Config{Addr: "127.0.0.1:0", Dir: t.TempDir()}, zap.NewNop())
-	must(t, err)
+	testbed.Must(t, err)
 	address, err := zk.Listen()
-	must(t, err)
+	testbed.Must(t, err)
 	ctx, stop := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = zk.Run(ctx) })
@@ -52,7 +45,7 @@ func newSite(t *testing.T) site {
 func (s site) connect() *cluster.State {
 	s.t.Helper()
 	state, err := cluster.Connect(s.t.Context(), cluster.Config{Servers: []string{s.address}, Root: "/storm"}, zap.NewNop())
-	must(s.t, err)
+	testbed.Must(s.t, err)
 	s.t.Cleanup(state.Close)
 	return state
 }
@@ -118,14 +111,14 @@ func (s site) crashed(host, dir string) (*claimant, *cluster.State) {
 	s.t.Helper()
 	state := s.connect()
 	c := newClaimant(state.Nodes(), identity(host, dir), zap.NewNop())
-	must(s.t, c.settle(s.t.Context()))
+	testbed.Must(s.t, c.settle(s.t.Context()))
 	return c, state
 }
 
 func clone(t *testing.T, dir string) string {
 	t.Helper()
 	image := t.TempDir()
-	must(t, os.CopyFS(image, os.DirFS(dir)))
+	testbed.Must(t, os.CopyFS(image, os.DirFS(dir)))
 	return image
 }
 
@@ -136,7 +129,7 @@ func accept(t *testing.T, refused *daemon) {
 	if !found {
 		t.Fatalf("the refusal is %q", refused.err)
 	}
-	must(t, os.WriteFile(path, nil, 0o600))
+	testbed.Must(t, os.WriteFile(path, nil, 0o600))
 }
 
 // age makes a renewal due.
@@ -178,7 +171,7 @@ func TestACloneOfARunningDaemonNeverGetsItsIdentity(t *testing.T) {
 			t.Errorf("%s: %#v", host, refused.err)
 		}
 		original.stop()
-		must(t, original.err)
+		testbed.Must(t, original.err)
 		s.expect(false, host, copied)
 		original = s.expect(true, "original", dir)
 		accept(t, refused)
@@ -212,7 +205,7 @@ func TestACopyThatLacksChangesIsRefusedWhileTheOriginalIsCutOff(t *testing.T) {
 	original, session := s.crashed("a", dir)
 	image := clone(t, dir)
 	original.Activity = func() uint64 { return 1 }
-	must(t, original.settle(t.Context()))
+	testbed.Must(t, original.settle(t.Context()))
 	session.Close()
 	refused := s.expect(false, "b", image)
 	if d, ok := errors.AsType[*DuplicateError](refused.err); !ok || d.Superseded {
@@ -227,11 +220,11 @@ func TestAnOriginalThatHasLostItsIdentitySaysThatDataMayBeMissing(t *testing.T) 
 	dir := t.TempDir()
 	original, session := s.crashed("a", dir)
 	original.Activity = func() uint64 { return 1 }
-	must(t, original.settle(t.Context()))
+	testbed.Must(t, original.settle(t.Context()))
 	session.Close()
 	s.expect(true, "b", clone(t, dir))
 	original.file.Place = "before a reboot"
-	must(t, original.file.write(original.path()))
+	testbed.Must(t, original.file.write(original.path()))
 	for range 2 {
 		if err := s.expect(false, "a", dir).err; !strings.Contains(err.Error(), "may hold acked changes") {
 			t.Errorf("it ends with %v", err)
@@ -280,7 +273,7 @@ func TestAMachineReturns(t *testing.T) {
 
 	t.Log("neither a damaged file nor a damaged record keeps it out")
 	for _, text := range []string{"", `{"version":1,"id":"on`, `{"version":2,"id":"one","duplicate_of":"x"}`} {
-		must(t, os.WriteFile(filepath.Join(dir, fileName), []byte(text), 0o600), s.connect().Nodes().Set(t.Context(), old.recordNode(), []byte(text)))
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, fileName), []byte(text), 0o600), s.connect().Nodes().Set(t.Context(), old.recordNode(), []byte(text)))
 		s.expect(true, "c", dir).stop()
 	}
 }
@@ -303,7 +296,7 @@ func TestAClaimOutlastsTheClusterState(t *testing.T) {
 	s.expect(true, "a", dir)
 	nodes := s.connect().Nodes()
 	c := newClaimant(nodes, identity("a", dir), zap.NewNop())
-	must(t, znode.SetJSON(t.Context(), nodes, c.recordNode(), holder{Host: "before", Process: "before"}), nodes.Remove(t.Context(), c.runningNode()))
+	testbed.Must(t, znode.SetJSON(t.Context(), nodes, c.recordNode(), holder{Host: "before", Process: "before"}), nodes.Remove(t.Context(), c.runningNode()))
 	testbed.Until(t, "the claim to return", func() bool {
 		f, err := c.read(t.Context())
 		return err == nil && f.last.Host == "a" && f.running != nil

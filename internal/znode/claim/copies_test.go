@@ -23,11 +23,11 @@ func TestAnOutdatedCopyIsRefusedUntilItIsAccepted(t *testing.T) {
 	for name, copyOf := range map[string]func(dir, image string) string{
 		"on another disk": func(_, image string) string { return image },
 		"without a stamp": func(_, image string) string {
-			must(t, os.Remove(filepath.Join(image, fileName)))
+			testbed.Must(t, os.Remove(filepath.Join(image, fileName)))
 			return image
 		},
 		"restored in place": func(dir, image string) string {
-			must(t, os.Rename(filepath.Join(image, fileName), filepath.Join(dir, fileName)))
+			testbed.Must(t, os.Rename(filepath.Join(image, fileName), filepath.Join(dir, fileName)))
 			return dir
 		},
 	} {
@@ -56,7 +56,7 @@ func TestADamagedStampCountsOnlyOnTheLastHost(t *testing.T) {
 	s := newSite(t)
 	dir := t.TempDir()
 	s.expect(true, "a", dir).stop()
-	must(t, os.WriteFile(filepath.Join(dir, fileName), nil, 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, fileName), nil, 0o600))
 	s.expect(false, "b", clone(t, dir))
 	s.expect(true, "a", dir)
 }
@@ -77,12 +77,12 @@ func TestAnOutdatedCopyIsRefusedAfterARestoreOfTheClusterState(t *testing.T) {
 	dir := t.TempDir()
 	first, session := s.crashed("a", dir)
 	backup, err := session.Nodes().Get(t.Context(), first.recordNode())
-	must(t, err)
+	testbed.Must(t, err)
 	for range 4 {
 		s.expect(true, "a", dir).stop()
 	}
 	image := clone(t, dir)
-	must(t, session.Nodes().Set(t.Context(), first.recordNode(), backup))
+	testbed.Must(t, session.Nodes().Set(t.Context(), first.recordNode(), backup))
 	s.expect(true, "a", dir).stop()
 	s.expect(false, "b", image)
 }
@@ -147,7 +147,7 @@ func TestOfTwoProcessesWithOneMemoryOneGivesWay(t *testing.T) {
 		id.OwnsData = ownsData
 		id.Activity = nil
 		original := newClaimant(s.connect().Nodes(), id, zap.NewNop())
-		must(t, original.settle(t.Context()))
+		testbed.Must(t, original.settle(t.Context()))
 		twin := *original
 		twin.Dir = clone(t, id.Dir)
 		twin.nodes = s.connect().Nodes()
@@ -193,7 +193,7 @@ func TestADaemonWithAHungDiskKeepsItsIdentity(t *testing.T) {
 	disk := testbed.NewPowerDisk(t)
 	s := newSite(t)
 	dir := filepath.Join(disk.Dir, "daemon")
-	must(t, os.Mkdir(dir, 0o700))
+	testbed.Must(t, os.Mkdir(dir, 0o700))
 	var activity, seen atomic.Uint64
 	id := identity("a", dir)
 	id.Activity = func() uint64 {

@@ -31,13 +31,6 @@ import (
 
 var patient = testbed.Poll{Limit: 2 * time.Minute}
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // task is a spout with what it has done.
 type task struct {
 	*componenttest.Spout
@@ -50,7 +43,7 @@ type task struct {
 func startTask(t *testing.T, c Config) *task {
 	t.Helper()
 	c, err := c.checked()
-	must(t, err)
+	testbed.Must(t, err)
 	s := newSpout(c)
 	s.discoverEvery = 100 * time.Millisecond
 	k := &task{Spout: componenttest.NewSpout(t, s, componenttest.Options{Output: c.Fields}), t: t}
@@ -92,12 +85,12 @@ type fixture struct {
 
 func (f *fixture) produce(partition int32, values ...string) {
 	f.t.Helper()
-	must(f.t, f.Produce(f.t.Context(), f.Topics, partition, values...))
+	testbed.Must(f.t, f.Produce(f.t.Context(), f.Topics, partition, values...))
 }
 
 func (f *fixture) commit(at kafkaclient.Position) {
 	f.t.Helper()
-	must(f.t, kafkaclient.Retry(f.t.Context(), func(ctx context.Context) error {
+	testbed.Must(f.t, kafkaclient.Retry(f.t.Context(), func(ctx context.Context) error {
 		return kafkaclient.Commit(ctx, f.Client, f.Group, map[kafkaclient.Partition]kafkaclient.Position{{Topic: f.Topics}: at})
 	}))
 }
@@ -107,7 +100,7 @@ func (f *fixture) awaitOffset(want int64) {
 	p := kafkaclient.Partition{Topic: f.Topics}
 	patient.Until(f.t, fmt.Sprint("the offset ", want), func() bool {
 		offsets, err := kafkaclient.Committed(f.t.Context(), f.Client, f.Group, []kafkaclient.Partition{p})
-		must(f.t, err)
+		testbed.Must(f.t, err)
 		return offsets[p].Next == want
 	})
 }
@@ -116,7 +109,7 @@ func TestSpout(t *testing.T) {
 	kafkatest.Need(t)
 	testbed.JVMs(t, 1)
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir()})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
 	for name, test := range map[string]func(*fixture){
 		"replays": replays, "latest": latest, "removed": removed, "retries": givesUp, "blocked": blocked, "worker": inAWorker,
@@ -124,7 +117,7 @@ func TestSpout(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			must(t, broker.CreateTopic(t.Context(), name, 1))
+			testbed.Must(t, broker.CreateTopic(t.Context(), name, 1))
 			test(&fixture{broker, Config{Cluster: Cluster{Brokers: broker.Plain}, Topics: name, Group: name}, t})
 		})
 	}
@@ -160,7 +153,7 @@ func latest(f *fixture) {
 	f.produce(0, "a")
 	k = startTask(f.t, f.Config)
 	k.expect("a")
-	must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
+	testbed.Must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
 	f.produce(1, "b")
 	k.expect("b")
 }
@@ -168,7 +161,7 @@ func latest(f *fixture) {
 func removed(f *fixture) {
 	f.produce(0, "a", "b", "c")
 	f.commit(kafkaclient.Position{Next: 1, Epoch: kafkaclient.NoEpoch})
-	must(f.t, f.DeleteRecords(f.t.Context(), f.Topics, 0, 2))
+	testbed.Must(f.t, f.DeleteRecords(f.t.Context(), f.Topics, 0, 2))
 	k := startTask(f.t, f.Config)
 	k.expectError("is 1, but the partition begins at 2")
 	k.expect()
@@ -182,7 +175,7 @@ func recreated(f *fixture) {
 	f.produce(0, "old")
 	k := startTask(f.t, f.Config)
 	id := k.expect("old")[0]
-	must(f.t, f.RecreateTopic(f.t.Context(), f.Topics, 1))
+	testbed.Must(f.t, f.RecreateTopic(f.t.Context(), f.Topics, 1))
 	f.produce(0, "a", "b")
 	k.Ack(id)
 	f.awaitOffset(1)
@@ -193,23 +186,23 @@ func recreated(f *fixture) {
 // unstable starts at an offset behind an open transaction, as a consumer that read uncommitted records leaves it.
 func unstable(f *fixture) {
 	producer, err := kafkaclient.New(f.Cluster, kgo.TransactionalID(f.Group), kgo.TransactionTimeout(10*time.Minute))
-	must(f.t, err)
+	testbed.Must(f.t, err)
 	defer producer.Close()
-	must(f.t, producer.BeginTransaction(), producer.ProduceSync(f.t.Context(), &kgo.Record{Topic: f.Topics, Value: []byte("read")}).FirstErr())
-	must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
+	testbed.Must(f.t, producer.BeginTransaction(), producer.ProduceSync(f.t.Context(), &kgo.Record{Topic: f.Topics, Value: []byte("read")}).FirstErr())
+	testbed.Must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
 	f.produce(0, "a")
 	f.produce(1, "other")
 	f.commit(kafkaclient.Position{Next: 1, Epoch: kafkaclient.NoEpoch})
 	k := startTask(f.t, f.Config)
 	k.expect("other")
-	must(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
+	testbed.Must(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
 	k.expect("a")
-	must(f.t, k.errors...)
+	testbed.Must(f.t, k.errors...)
 }
 
 func tombstones(f *fixture) {
 	f.SkipTombstones = true
-	must(f.t, f.Client.ProduceSync(f.t.Context(), &kgo.Record{Topic: f.Topics, Key: []byte("k")}).FirstErr())
+	testbed.Must(f.t, f.Client.ProduceSync(f.t.Context(), &kgo.Record{Topic: f.Topics, Key: []byte("k")}).FirstErr())
 	f.produce(0, "")
 	startTask(f.t, f.Config).expect("")
 	f.awaitOffset(1)
@@ -233,7 +226,7 @@ func givesUp(f *fixture) {
 // blocked checks that a partition whose window and queue are full neither holds up another, nor loses records while it is paused.
 func blocked(f *fixture) {
 	f.MaxUncommitted = 1
-	must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
+	testbed.Must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
 	f.produce(0, "0")
 	k := startTask(f.t, f.Config)
 	id := k.expect("0")[0]
@@ -251,7 +244,7 @@ func blocked(f *fixture) {
 // inAWorker runs two tasks and a bolt that fails each tuple once, and reads the lag as the web UI does.
 func inAWorker(f *fixture) {
 	t := f.t
-	must(t, f.GrowTopic(t.Context(), f.Topics, 3))
+	testbed.Must(t, f.GrowTopic(t.Context(), f.Topics, 3))
 	for partition := range int32(3) {
 		f.produce(partition, fmt.Sprint(partition, "a"), fmt.Sprint(partition, "b"))
 	}
@@ -260,7 +253,7 @@ func inAWorker(f *fixture) {
 	topology := component.NewTopology("spout")
 	f.Cluster = Cluster{Brokers: f.TLS, TLS: true, CAFile: f.Dir + "/trust.pem", CertFile: f.Dir + "/key.pem", KeyFile: f.Dir + "/key.pem"}
 	spout, err := Add(topology, "in", f.Config)
-	must(t, err)
+	testbed.Must(t, err)
 	spout.Parallelism(2)
 	topology.Bolt("flaky", func() component.Bolt {
 		return component.Basic(func(in *component.Tuple, _ *component.BasicOutput) error {
@@ -273,7 +266,7 @@ func inAWorker(f *fixture) {
 		})
 	}).From("in").Shuffle()
 	described, err := topology.Storm()
-	must(t, err)
+	testbed.Must(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
@@ -286,7 +279,7 @@ func inAWorker(f *fixture) {
 		return lag.Result[f.Topics][0] == want && lag.Result[f.Topics][1] == want && lag.Result[f.Topics][2] == want
 	})
 	cancel()
-	must(t, <-done)
+	testbed.Must(t, <-done)
 	if got := fmt.Sprint(seen); got != "map[0a:2 0b:2 1a:2 1b:2 2a:2 2b:2]" {
 		t.Errorf("the bolt saw %s", got)
 	}

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -32,10 +33,10 @@ func TestUnlistedBlobsAreKept(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			state, blobs := parttest.ZooKeeper(t)(), blobstore.New(t.TempDir(), zap.NewNop())
-			parttest.Must(t, blobs.Load())
+			testbed.Must(t, blobs.Load())
 			put := func(key string) {
 				meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}}
-				parttest.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: key, Meta: meta, Data: []byte(key)}))
+				testbed.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: key, Meta: meta, Data: []byte(key)}))
 			}
 			put("data")
 			put("first")
@@ -46,13 +47,13 @@ func TestUnlistedBlobsAreKept(t *testing.T) {
 				Self: func() cluster.NimbusID { return cluster.NimbusID{Host: "host", Port: 1} },
 			}
 			for _, key := range c.listed {
-				parttest.Must(t, bc.Register(t.Context(), key))
+				testbed.Must(t, bc.Register(t.Context(), key))
 			}
-			parttest.Must(t, bc.Reconcile(t.Context(), nil))
+			testbed.Must(t, bc.Reconcile(t.Context(), nil))
 			put("later")
-			parttest.Must(t, bc.Reconcile(t.Context(), nil))
+			testbed.Must(t, bc.Reconcile(t.Context(), nil))
 			registered, err := state.BlobKeys(t.Context())
-			parttest.Must(t, err)
+			testbed.Must(t, err)
 			if diff := cmp.Diff([][]string{c.left, c.registered}, [][]string{slices.Sorted(slices.Values(blobs.Keys())), registered}); diff != "" {
 				t.Errorf("stored and registered blobs (-want +got):\n%s", diff)
 			}
@@ -66,13 +67,13 @@ func TestUnlistedBlobsAreKept(t *testing.T) {
 func TestAFormerLeaderKeepsTheBlobsOfALostClusterState(t *testing.T) {
 	t.Parallel()
 	blobs := blobstore.New(t.TempDir(), zap.NewNop())
-	parttest.Must(t, blobs.Load())
+	testbed.Must(t, blobs.Load())
 	bc := catalog.New(catalog.Config{})
 	bc.Deps = catalog.Deps{Model: model.New(""), Store: parttest.ZooKeeper(t)(), Blobs: blobs, Log: zap.NewNop()}
-	parttest.Must(t, bc.Reconcile(t.Context(), nil))
+	testbed.Must(t, bc.Reconcile(t.Context(), nil))
 	// It fetches this blob as a standby, so the topology is not in its model.
-	parttest.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: "later-1-1-stormjar.jar"}))
-	parttest.Must(t, bc.Reconcile(t.Context(), nil))
+	testbed.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: "later-1-1-stormjar.jar"}))
+	testbed.Must(t, bc.Reconcile(t.Context(), nil))
 	if !bc.Model.IsRetained("later-1-1") {
 		t.Error("the cleaner may delete the blobs")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/security/autocreds"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"
@@ -47,8 +48,8 @@ func newRig(t *testing.T) *rig {
 	batch := r.state.Batch()
 	batch.SetStorm(t.Context(), topology.ID, topology.Base)
 	submitted := &storm.Credentials{Creds: map[string]string{"db": "one", "STORM_WORKER_TOKEN_NIMBUS": "the submitter's"}}
-	parttest.Must(t, r.Stage(t.Context(), batch, &model.Submission{ID: topology.ID, State: topology, Creds: submitted}))
-	parttest.Must(t, batch.Commit(t.Context()))
+	testbed.Must(t, r.Stage(t.Context(), batch, &model.Submission{ID: topology.ID, State: topology, Creds: submitted}))
+	testbed.Must(t, batch.Commit(t.Context()))
 	return r
 }
 
@@ -68,7 +69,7 @@ func (r *rig) Revise(context.Context, func(*model.Topology) bool) error { return
 func (r *rig) stored() map[string]string {
 	r.t.Helper()
 	stored, err := r.state.Credentials(r.t.Context(), r.topology.ID)
-	parttest.Must(r.t, err)
+	testbed.Must(r.t, err)
 	return stored.Creds
 }
 
@@ -76,9 +77,9 @@ func (r *rig) stored() map[string]string {
 func (r *rig) valid(creds map[string]string) bool {
 	return !slices.ContainsFunc(workertoken.Services(), func(service workertoken.Service) bool {
 		token, err := workertoken.Parse(r.t.Context(), creds[workertoken.CredentialKey(service)])
-		parttest.Must(r.t, err)
+		testbed.Must(r.t, err)
 		key, err := r.state.TokenKey(r.t.Context(), service, r.topology.ID, token.Info.SecretVersion)
-		parttest.Must(r.t, err)
+		testbed.Must(r.t, err)
 		password, principal, id, _ := workertoken.NewVerifier(oneKey{key}, service, r.Now).Password(token.User)
 		return password != token.Password || principal != "alice@EXAMPLE.COM" || id != r.topology.ID
 	})
@@ -94,14 +95,14 @@ func (k oneKey) TokenKey(context.Context, workertoken.Service, string, int64) (*
 func (r *rig) versions(service workertoken.Service) []int64 {
 	r.t.Helper()
 	versions, err := r.state.TokenKeyVersions(r.t.Context(), service, r.topology.ID)
-	parttest.Must(r.t, err)
+	testbed.Must(r.t, err)
 	return versions
 }
 
 func (r *rig) after(d time.Duration) map[string]string {
 	r.t.Helper()
 	r.now = r.now.Add(d)
-	parttest.Must(r.t, r.RenewAllTokens(r.t.Context()))
+	testbed.Must(r.t, r.RenewAllTokens(r.t.Context()))
 	return r.stored()
 }
 
@@ -127,11 +128,11 @@ func TestTokensAreRenewedAtHalfTheirLifetime(t *testing.T) {
 func TestMissingTokensAndKeysAreReplaced(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	parttest.Must(t, r.state.RemoveTokenKeys(t.Context(), workertoken.Supervisor, r.topology.ID))
+	testbed.Must(t, r.state.RemoveTokenKeys(t.Context(), workertoken.Supervisor, r.topology.ID))
 	if r.valid(r.stored()) || !r.valid(r.after(0)) {
 		t.Error("a token without a key was not replaced")
 	}
-	parttest.Must(t, r.state.RemoveCredentials(t.Context(), r.topology.ID))
+	testbed.Must(t, r.state.RemoveCredentials(t.Context(), r.topology.ID))
 	if !r.valid(r.after(0)) {
 		t.Error("a topology without credentials got no tokens")
 	}
@@ -140,11 +141,12 @@ func TestMissingTokensAndKeysAreReplaced(t *testing.T) {
 func TestKeysEndWithTheirTopology(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	if parttest.Must(t, r.Sweep(t.Context())); !r.valid(r.stored()) {
+	testbed.Must(t, r.Sweep(t.Context()))
+	if !r.valid(r.stored()) {
 		t.Fatal("a running topology has lost its keys")
 	}
 	nimbustest.Background(t, "manager", r.Run)
-	parttest.Must(t, r.Model.ChangeAll(func() error {
+	testbed.Must(t, r.Model.ChangeAll(func() error {
 		defer r.Model.Remove(r.topology.ID)
 		batch := r.state.Batch()
 		batch.RemoveStorm(r.topology.ID)
@@ -167,7 +169,7 @@ func TestFormerLeaderChangesNothing(t *testing.T) {
 	}
 	batch := r.state.Batch()
 	batch.RemoveStorm(r.topology.ID)
-	parttest.Must(t, batch.Commit(t.Context()))
+	testbed.Must(t, batch.Commit(t.Context()))
 	if err := r.Sweep(t.Context()); !errors.Is(err, cluster.ErrFenced) || !slices.Equal(r.versions(workertoken.Nimbus), []int64{0}) {
 		t.Errorf("the sweep returns %v, and leaves the versions %v", err, r.versions(workertoken.Nimbus))
 	}
@@ -176,14 +178,14 @@ func TestFormerLeaderChangesNothing(t *testing.T) {
 func TestUploadDuringARenewalWins(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	parttest.Must(t, r.Add(t.Context(), r.topology.ID, map[string]string{"ticket": "old", "obsolete": "x"}))
+	testbed.Must(t, r.Add(t.Context(), r.topology.ID, map[string]string{"ticket": "old", "obsolete": "x"}))
 	r.renewer = func(creds map[string]string) error {
 		if len(creds) != 3 {
 			t.Errorf("the renewer sees %v", creds)
 		}
 		delete(creds, "obsolete")
 		maps.Copy(creds, map[string]string{"db": "renewed", "ticket": "renewed", "STORM_WORKER_TOKEN_DRPC": "the renewer's"})
-		parttest.Must(t, r.Add(t.Context(), r.topology.ID, map[string]string{"db": "uploaded"}))
+		testbed.Must(t, r.Add(t.Context(), r.topology.ID, map[string]string{"db": "uploaded"}))
 		return errors.New("another renewer has failed")
 	}
 	if err := r.RunRenewers(t.Context()); err == nil || r.reported == nil {

@@ -79,7 +79,7 @@ func TestTheNextInLineTakesOverAndRetriesAFailedTakeover(t *testing.T) {
 func closedPorts(t *testing.T) []int {
 	t.Helper()
 	ports, err := testbed.Ports(2)
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	return ports
 }
 
@@ -93,11 +93,11 @@ func TestOnlyAPortThatHasAcceptedConnectionsCausesAnEviction(t *testing.T) {
 	second, _ := elect(t, connect(), zap.New(core), ports[1], load)
 	nimbustest.Until(t, "the second is refused, as by a firewall", said("cannot connect to another nimbus"))
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", first.Self().Addr())
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	nimbustest.Until(t, "the second has connected", said("watching the port"))
 	if !first.Ready() {
 		t.Fatal("a leader that was never reached was evicted")
 	}
-	parttest.Must(t, listener.Close())
+	testbed.Must(t, listener.Close())
 	nimbustest.Until(t, "the second leads and the first stands by", func() bool { return second.Ready() && first.OtherLeader() != "" && !first.Ready() })
 }

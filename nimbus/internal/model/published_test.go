@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -28,9 +29,10 @@ func TestPublishedAssignmentsFollowTheModel(t *testing.T) {
 		}
 		for _, p := range m.PublishedFor(node) {
 			data, err := p.Encoded(t.Context())
-			parttest.Must(t, err)
+			testbed.Must(t, err)
 			got := storm.NewAssignment()
-			if parttest.Must(t, rpc.Decode(t.Context(), data, got)); got.MasterCodeDir != dir {
+			testbed.Must(t, rpc.Decode(t.Context(), data, got))
+			if got.MasterCodeDir != dir {
 				t.Errorf("supervisor %s gets the assignment %q, want %q", node, got.MasterCodeDir, dir)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -26,28 +27,20 @@ import (
 func ZooKeeper(tb testing.TB) (connect func() *cluster.State) {
 	tb.Helper()
 	zk, err := server.New(server.Config{Addr: "127.0.0.1:0", Dir: tb.TempDir()}, zap.NewNop())
-	Must(tb, err)
+	testbed.Must(tb, err)
 	addr, err := zk.Listen()
-	Must(tb, err)
+	testbed.Must(tb, err)
 	nimbustest.Background(tb, "cluster state", zk.Run)
 	tcp, _ := addr.(*net.TCPAddr)
 	conf, _, err := config.Load(config.Options{Overrides: config.Conf{
 		config.StormZookeeperServers: []any{"127.0.0.1"}, config.StormZookeeperPort: int64(tcp.Port),
 	}})
-	Must(tb, err)
+	testbed.Must(tb, err)
 	return func() *cluster.State {
 		state, err := cluster.Connect(tb.Context(), cluster.ConfigFrom(conf), zap.NewNop())
-		Must(tb, err)
+		testbed.Must(tb, err)
 		tb.Cleanup(state.Close)
 		return state
-	}
-}
-
-// Must ends the test if err is not nil.
-func Must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
 	}
 }
 

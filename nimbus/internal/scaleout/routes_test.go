@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
@@ -35,7 +36,7 @@ func TestRoutesEndWithTheFirstKeyedStateAndWithTheTopology(t *testing.T) {
 		Common: &storm.ComponentCommon{Streams: map[string]*storm.StreamInfo{topology.MergeStream: {}}},
 	}
 	for _, id := range []string{wc.ID, "ended-1-1"} {
-		parttest.Must(t, state.SetRoutes(t.Context(), id, policy.Routes{1: {Copies: 2}}))
+		testbed.Must(t, state.SetRoutes(t.Context(), id, policy.Routes{1: {Copies: 2}}))
 	}
 	var events parttest.Events
 	c := scaleout.New()

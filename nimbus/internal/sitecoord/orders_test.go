@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
@@ -49,9 +50,9 @@ func TestAnOrderIsStoredOnlyAfterItWasApplied(t *testing.T) {
 	loop := &transitions{err: cluster.ErrUnreachable}
 	co := sitecoord.New(sitecoord.Config{Site: sites.Config{Name: "eu"}})
 	co.Deps = sitecoord.Deps{Model: m, Store: state, Sites: store, Scheduling: loop, Leader: parttest.Leader{}, Now: time.Now}
-	parttest.Must(t, statestore.New(state).EnsureKey(t.Context())) // The proof is derived from this key.
+	testbed.Must(t, statestore.New(state).EnsureKey(t.Context())) // The proof is derived from this key.
 	proof, err := store.GatewayProof(t.Context())
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	kill := func(peer string) error {
 		step := multisite.Step{Do: multisite.Obey, ID: wc.ID, Peer: peer, Order: multisite.Order{Number: 1, Site: peer, Kill: &storm.KillOptions{}}}
 		_, err := co.Step(t.Context(), multisite.Proved[multisite.Step]{Proof: proof, Request: step})
@@ -64,8 +65,8 @@ func TestAnOrderIsStoredOnlyAfterItWasApplied(t *testing.T) {
 		t.Fatalf("an order that could not be applied returned %v, or was recorded", err)
 	}
 	loop.err = nil
-	parttest.Must(t, kill("us"))
-	parttest.Must(t, kill("us"))
+	testbed.Must(t, kill("us"))
+	testbed.Must(t, kill("us"))
 	if diff := cmp.Diff([]lifecycle.Event{lifecycle.Kill}, loop.applied); diff != "" {
 		t.Errorf("an order that was delivered twice (-want +got):\n%s", diff)
 	}

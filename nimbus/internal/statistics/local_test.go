@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/parttest"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 )
@@ -31,7 +32,7 @@ func TestStatisticsAreRebuiltOnlyAfterAChange(t *testing.T) {
 	cache := statistics.New(statistics.Config{})
 	cache.Deps = statistics.Deps{Model: m, Store: store, Log: zap.NewNop()}
 	first, err := cache.Local(t.Context(), wc)
-	parttest.Must(t, err)
+	testbed.Must(t, err)
 	if again, err := cache.Local(t.Context(), wc); err != nil || again != first {
 		t.Errorf("unchanged statistics were rebuilt: %v", err)
 	}

@@ -19,19 +19,13 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func manager(t *testing.T, more config.Conf) *Manager {
 	t.Helper()
 	conf, err := config.Builtin()
-	must(t, err)
+	testbed.Must(t, err)
 	conf[config.StormResourceIsolationPluginEnable] = true
 	return New(config.Merge(conf, more), zap.NewNop())
 }
@@ -63,21 +57,21 @@ func imitate(t *testing.T, own, controllers string, conf config.Conf) (*Manager,
 	dir := v2.mount
 	for name := range strings.SplitSeq(own, "/") {
 		dir = filepath.Join(dir, name)
-		must(t, m.kernel.mkdir(dir))
+		testbed.Must(t, m.kernel.mkdir(dir))
 	}
 	v2.set(own+"/cgroup.procs", strconv.Itoa(os.Getpid()))
 	v2.enter("self", own)
 	mounts := "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n30 22 0:26 / " + strings.ReplaceAll(v2.mount, " ", `\040`) + " rw shared:4 - cgroup2 cgroup2 rw\n"
-	must(t, os.WriteFile(filepath.Join(v2.proc, "self", "mountinfo"), []byte(mounts), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(v2.proc, "self", "mountinfo"), []byte(mounts), 0o600))
 	return m, v2
 }
 
 func (v imitation) enter(pid, group string) {
-	must(v.T, os.MkdirAll(filepath.Join(v.proc, pid), 0o755), os.WriteFile(filepath.Join(v.proc, pid, "cgroup"), []byte("0::"+group+"\n"), 0o600))
+	testbed.Must(v.T, os.MkdirAll(filepath.Join(v.proc, pid), 0o755), os.WriteFile(filepath.Join(v.proc, pid, "cgroup"), []byte("0::"+group+"\n"), 0o600))
 }
 
 func (v imitation) set(file, text string) {
-	must(v.T, os.WriteFile(filepath.Join(v.mount, file), []byte(text+"\n"), 0o600))
+	testbed.Must(v.T, os.WriteFile(filepath.Join(v.mount, file), []byte(text+"\n"), 0o600))
 }
 
 func (v imitation) want(files map[string]string) {
@@ -106,7 +100,7 @@ func TestVersion2FromStartToRemoval(t *testing.T) {
 	// The first thing that the process does is to look for itself in the group.
 	process, err := g.Start("/bin/sh", []string{"sh", "-c", `read -r pid <"$0"; test "$pid" = $$`, filepath.Join(v2.mount, "scope/storm/w/cgroup.procs")},
 		&os.ProcAttr{Sys: &syscall.SysProcAttr{Setsid: true}})
-	must(t, err)
+	testbed.Must(t, err)
 	if state, err := process.Wait(); err != nil || !state.Success() || !g.Pids()[process.Pid] {
 		t.Errorf("the process ran before it was in its group: %v, %v", state, err)
 	}
@@ -120,7 +114,7 @@ func TestVersion2FromStartToRemoval(t *testing.T) {
 	if why := g.Killed(); !strings.Contains(why, "512 MB") {
 		t.Errorf("a kill is described as %q", why)
 	}
-	must(t, g.Remove(), g.Remove())
+	testbed.Must(t, g.Remove(), g.Remove())
 	if exists(filepath.Join(v2.mount, "scope/storm/w")) {
 		t.Error("the group remains")
 	}
@@ -129,7 +123,7 @@ func TestVersion2FromStartToRemoval(t *testing.T) {
 func TestTheGroupOfThePackagedUnitIsPreferred(t *testing.T) {
 	t.Parallel()
 	m, v2 := imitate(t, "/slice/unit", "cpu memory", config.Conf{config.StormWorkerCgroupCpuLimit: int64(70)})
-	must(t, m.kernel.mkdir(filepath.Join(v2.mount, "slice", delegated)))
+	testbed.Must(t, m.kernel.mkdir(filepath.Join(v2.mount, "slice", delegated)))
 	m.Create("w", Request{MemoryMB: 100, CPU: 10})
 	v2.want(map[string]string{
 		"slice/gust-workers/storm/w/cpu.weight": "70", "slice/gust-workers/storm/w/cpu.max": "max", "slice/gust-workers/storm/w/memory.max": "max",
@@ -140,7 +134,7 @@ func TestTheGroupOfThePackagedUnitIsPreferred(t *testing.T) {
 func TestAdoption(t *testing.T) {
 	t.Parallel()
 	m, v2 := imitate(t, "/scope", "cpu memory", nil)
-	must(t, m.kernel.mkdir(filepath.Join(v2.mount, "stock")), m.kernel.mkdir(filepath.Join(v2.mount, "stock", "w")))
+	testbed.Must(t, m.kernel.mkdir(filepath.Join(v2.mount, "stock")), m.kernel.mkdir(filepath.Join(v2.mount, "stock", "w")))
 	v2.set("stock/w/memory.events", "oom_kill 2")
 	v2.enter("41", "/stock/w")
 	g := m.Find("w", 41)
@@ -150,7 +144,7 @@ func TestAdoption(t *testing.T) {
 		t.Error(why)
 	}
 	m.Create("dead", Request{})
-	must(t, m.Find("dead", 0).Remove())
+	testbed.Must(t, m.Find("dead", 0).Remove())
 	if exists(filepath.Join(v2.mount, "scope/storm/dead")) {
 		t.Error("the group of a dead worker remains")
 	}
@@ -159,7 +153,8 @@ func TestAdoption(t *testing.T) {
 	if why := m.Fault(); !strings.Contains(why, "worker unlimited: it was started without") {
 		t.Errorf("a worker without a group gives the fault %q", why)
 	}
-	if must(t, outside.Remove()); m.Fault() != "" || !exists(filepath.Join(v2.mount, "scope")) {
+	testbed.Must(t, outside.Remove())
+	if m.Fault() != "" || !exists(filepath.Join(v2.mount, "scope")) {
 		t.Errorf("after its end the fault is %q, or the group that it shared is gone", m.Fault())
 	}
 }
@@ -225,7 +220,7 @@ func TestTheQuotaOfTheBaseGroupIsLeftAlone(t *testing.T) {
 func TestWorkersThatShareMemoryAreJudgedTogether(t *testing.T) {
 	t.Parallel()
 	m, v2 := imitate(t, "/scope", "cpu memory", nil)
-	must(t, os.WriteFile(filepath.Join(v2.proc, "meminfo"), []byte("MemTotal: 9999999 kB\nMemAvailable: 512000 kB\n"), 0o600))
+	testbed.Must(t, os.WriteFile(filepath.Join(v2.proc, "meminfo"), []byte("MemTotal: 9999999 kB\nMemAvailable: 512000 kB\n"), 0o600))
 	a, b := m.Create("a", Request{MemoryMB: 72}), m.Create("b", Request{MemoryMB: 72})
 	v2.set("scope/storm/a/memory.current", strconv.Itoa(1450<<20))
 	v2.set("scope/storm/a/memory.stat", fmt.Sprintf("active_file %d\ninactive_file %d", 400<<20, 600<<20))

@@ -28,20 +28,20 @@ func TestAnOrdinaryAccountGetsLimitsFromThePackagedUnit(t *testing.T) {
 		return
 	}
 	self, err := os.Executable()
-	must(t, err)
+	testbed.Must(t, err)
 	program, err := os.ReadFile(self)
-	must(t, err)
+	testbed.Must(t, err)
 	readable := filepath.Join(testbed.OpenDir(t), "test")
-	must(t, testbed.WriteProgram(readable, program), os.Chmod(readable, 0o755))
+	testbed.Must(t, testbed.WriteProgram(readable, program), os.Chmod(readable, 0o755))
 	script := `echo $$ >"$2"; echo $$ >"$3"; ../../../packaging/delegate-cgroups 65534
 exec setpriv --reuid 65534 --regid 65534 --clear-groups "$0" -test.run "$1"`
 	args, name := []string{"-ec", script, readable, t.Name()}, "gust-test-"+rand.Text()
 	for _, controller := range []string{cpuController, memoryController} {
 		own, err := realKernel().groupOf("self", controller)
-		must(t, err)
+		testbed.Must(t, err)
 		top := own.child(name).dir
 		unit := filepath.Join(top, "system-gust.slice", "gust-supervisor.service")
-		must(t, os.MkdirAll(unit, 0o755))
+		testbed.Must(t, os.MkdirAll(unit, 0o755))
 		t.Cleanup(func() { removeTree(t, top) })
 		args = append(args, filepath.Join(unit, procsFile))
 	}
@@ -57,28 +57,32 @@ func limitAsNobody(t *testing.T) {
 	m := manager(t, config.Conf{config.StormCgroupMemoryEnforcementEnable: true, config.StormWorkerCgroupMemoryMbLimit: int64(16)})
 	g := m.Create("w", Request{CPU: 10})
 	process, err := g.Start("/bin/sh", []string{"sh", "-c", "tail /dev/zero; exit 0"}, &os.ProcAttr{Sys: &syscall.SysProcAttr{Setsid: true}})
-	must(t, err)
+	testbed.Must(t, err)
 	if fault := m.Fault(); fault != "" {
 		_ = syscall.Kill(-process.Pid, syscall.SIGKILL) // nothing else would stop it
 		t.Fatal(fault)
 	}
 	_, err = process.Wait()
-	if must(t, err); os.Geteuid() == 0 || g.Killed() == "" || !strings.Contains(g.places[0].dir, "system-gust.slice/gust-workers/storm/w") {
+	testbed.Must(t, err)
+	if os.Geteuid() == 0 || g.Killed() == "" {
 		t.Errorf("user %d has the groups %v, in which the kernel says %q", os.Geteuid(), g.places, g.Killed())
 	}
-	must(t, g.Remove())
+	if !strings.Contains(g.places[0].dir, "system-gust.slice/gust-workers/storm/w") {
+		t.Errorf("user %d has the groups %v, in which the kernel says %q", os.Geteuid(), g.places, g.Killed())
+	}
+	testbed.Must(t, g.Remove())
 }
 
 func removeTree(t *testing.T, top string) {
 	t.Helper()
 	var dirs []string
-	must(t, filepath.WalkDir(top, func(path string, entry os.DirEntry, err error) error {
+	testbed.Must(t, filepath.WalkDir(top, func(path string, entry os.DirEntry, err error) error {
 		if err == nil && entry.IsDir() {
 			dirs = append(dirs, path)
 		}
 		return err
 	}))
 	for _, dir := range slices.Backward(dirs) {
-		must(t, (&Group{m: manager(t, nil), places: []place{{dir: dir}}}).Remove())
+		testbed.Must(t, (&Group{m: manager(t, nil), places: []place{{dir: dir}}}).Remove())
 	}
 }

@@ -45,7 +45,7 @@ func newLab(t *testing.T) *lab {
 		"STORM_HOME=" + testbed.Need(t, testbed.Home), "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1",
 	}}
 	testbed.JVMs(t, 3)
-	t.Cleanup(func() { check(t, testbed.Sweep(l.dir)) })
+	t.Cleanup(func() { testbed.Must(t, testbed.Sweep(l.dir)) })
 	l.prober.port = strconv.Itoa(testbed.Port(t))
 	network := fmt.Sprintf("127.%d.%d.", 1+rand.N(250), rand.N(250)) // The members' own ports are fixed.
 	l.hosts = []string{network + "1", network + "2", network + "3"}
@@ -76,7 +76,7 @@ func (l *lab) start(host int, args ...string) *testbed.Process {
 		Name: fmt.Sprint(args[0], host), Log: home + args[0] + ".log", Env: append([]string{"STORM_CONF_DIR=" + home}, l.env...),
 		Argv: append([]string{testbed.Gust(l.t)}, append(args, "-c", "storm.local.dir="+home, "-c", "storm.log.dir="+home)...),
 	})
-	check(l.t, err)
+	testbed.Must(l.t, err)
 	l.t.Cleanup(func() {
 		p.Kill()
 		if l.t.Failed() {
@@ -113,9 +113,9 @@ func (l *lab) awaitOutput(host int, text string) {
 func (l *lab) connect(host int) *zk.Conn {
 	l.t.Helper()
 	conn, _, err := zk.Connect([]string{l.hosts[host] + ":" + l.prober.port}, 40*time.Second, zk.WithLogger(zap.NewStdLog(zap.NewNop())))
-	check(l.t, err)
+	testbed.Must(l.t, err)
 	l.t.Cleanup(conn.Close)
-	check(l.t, conn.AddAuth("digest", []byte("ann:secret")))
+	testbed.Must(l.t, conn.AddAuth("digest", []byte("ann:secret")))
 	return conn
 }
 
@@ -123,13 +123,13 @@ func TestAnEnsembleTakesOverTheSingleServersZnodes(t *testing.T) {
 	l := newLab(t)
 	create := func(conn *zk.Conn, path string, flags int32) string {
 		name, err := conn.Create(path, []byte(path), flags, zk.DigestACL(zk.PermAll, "ann", "secret"))
-		check(t, err)
+		testbed.Must(t, err)
 		return name
 	}
 	read := func(conn *zk.Conn) []any {
 		data, stat, errData := conn.Get("/a/b")
 		acl, _, errACL := conn.GetACL("/a/b")
-		check(t, errData, errACL)
+		testbed.Must(t, errData, errACL)
 		return []any{string(data), *stat, acl}
 	}
 	l.startZookeeper(0, 1)
@@ -147,7 +147,7 @@ func TestAnEnsembleTakesOverTheSingleServersZnodes(t *testing.T) {
 	create(old, "/a/b", 0)
 	create(old, "/a/ephemeral", zk.FlagEphemeral)
 	_, err := old.Set("/a/b", []byte("later"), 0)
-	check(t, err)
+	testbed.Must(t, err)
 	before := read(old)
 
 	l.startZookeeper(1, 3)
@@ -155,19 +155,19 @@ func TestAnEnsembleTakesOverTheSingleServersZnodes(t *testing.T) {
 	l.await(roleVoting, 1)
 	l.await(roleWaiting, 2)
 	waiting := Member{hosts: l.hosts, self: 2, port: l.prober.port, dir: t.TempDir()}
-	check(t, waiting.Ready(t.Context()))
+	testbed.Must(t, waiting.Ready(t.Context()))
 	l.members[0].Stop()
 	wantError(t, waiting.Ready(t.Context()), "in no quorum")
 	l.startZookeeper(0, 3)
 	l.await(roleQuorum, 0, 1, 2)
-	check(t, waiting.Ready(t.Context()))
+	testbed.Must(t, waiting.Ready(t.Context()))
 
 	// The first member is the leader. Its JVM ends with it.
 	l.members[0].Kill()
 	testbed.Until(t, "a new leader", func() bool {
 		first, errFirst := os.ReadFile(l.members[1].Log)
 		second, errSecond := os.ReadFile(l.members[2].Log)
-		check(t, errFirst, errSecond)
+		testbed.Must(t, errFirst, errSecond)
 		return strings.Contains(string(first)+string(second), "leading - broadcast")
 	})
 	l.await(roleQuorum, 1, 2)
@@ -194,23 +194,23 @@ func TestASecuredClusterMovesToAnEnsembleAndLosesAMember(t *testing.T) {
 	l := newLab(t)
 	l.run("", "secure", "init", "--hosts", strings.Join(l.hosts, ","), "--admins", "ann")
 	ports, err := testbed.Ports(3)
-	check(t, err)
+	testbed.Must(t, err)
 	conf := fmt.Appendf(nil, "storm.zookeeper.port: %s\nnimbus.thrift.tls.port: %d\nsupervisor.thrift.port: %d\nsupervisor.slots.ports: [%d]\n"+
 		"gust.metrics.nimbus.port: -1\ngust.metrics.supervisor.port: -1\n", l.prober.port, ports[0], ports[1], ports[2])
 	install := func(kind, name string) {
 		l.run("", "secure", "install", filepath.Join("gust-secure", kind, name), "--conf-dir", name)
 	}
 	for name, kind := range map[string]string{l.hosts[0]: "hosts", l.hosts[1]: "hosts", l.hosts[2]: "hosts", "ann": "users"} {
-		check(t, os.Mkdir(filepath.Join(l.dir, name), 0o700), os.WriteFile(filepath.Join(l.dir, name, "storm.yaml"), conf, 0o600))
+		testbed.Must(t, os.Mkdir(filepath.Join(l.dir, name), 0o700), os.WriteFile(filepath.Join(l.dir, name, "storm.yaml"), conf, 0o600))
 		install(kind, name)
 	}
 	stores := filepath.Join(l.dir, l.hosts[0], "secure")
 	text, err := os.ReadFile(filepath.Join(l.dir, l.hosts[0], "storm.yaml"))
-	check(t, err)
+	testbed.Must(t, err)
 	password := regexp.MustCompile(`storm.zookeeper.ssl.keystore.password: "?(\w+)`).FindSubmatch(text)[1]
 	clientWith := func(key keystore.File) *tls.Config {
 		cfg, err := keystore.Client(key, keystore.File{Path: filepath.Join(stores, "ca.crt")})
-		check(t, err)
+		testbed.Must(t, err)
 		return cfg
 	}
 	l.prober.clientTLS = clientWith(keystore.File{Path: filepath.Join(stores, "worker.p12"), Password: string(password)})

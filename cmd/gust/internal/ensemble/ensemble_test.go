@@ -3,7 +3,6 @@
 package ensemble
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,14 +12,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func check(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func wantError(t *testing.T, err error, text string) {
 	t.Helper()
@@ -67,7 +60,7 @@ func votersAmong(t *testing.T, roles []role, order []int) int {
 				continue
 			}
 			admitted, err := mayVote(hosts, roles, self, false)
-			check(t, err)
+			testbed.Must(t, err)
 			if admitted {
 				roles[self] = roleVoting
 			}
@@ -120,7 +113,7 @@ func TestWhoVotesBesideAServer(t *testing.T) {
 		"any member beside a quorum":          {[]role{roleNone, roleQuorum, roleWaiting}, 2, true},
 	} {
 		got, err := mayVote(hosts, c.roles, c.self, false)
-		check(t, err)
+		testbed.Must(t, err)
 		if got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
@@ -144,15 +137,15 @@ func TestAMemberWithDataRefusesAnotherList(t *testing.T) {
 	member := func(others ...any) *Member {
 		conf := config.Conf{config.StormZookeeperServers: append([]any{"127.9.0.1"}, others...), config.StormLocalHostname: "127.9.0.1"}
 		m, err := New(t.Context(), conf, "", dir, zap.NewNop())
-		check(t, err)
+		testbed.Must(t, err)
 		return m
 	}
 	first := member("127.9.0.2", "127.9.0.3")
-	check(t, os.MkdirAll(filepath.Join(first.dir, dataDir), 0o700), first.write(currentEpoch, []byte("1")))
+	testbed.Must(t, os.MkdirAll(filepath.Join(first.dir, dataDir), 0o700), first.write(currentEpoch, []byte("1")))
 	for name, content := range first.files {
-		check(t, first.write(name, content))
+		testbed.Must(t, first.write(name, content))
 	}
-	check(t, member("127.9.0.2", "127.9.0.3").prepareData(t.Context()))
+	testbed.Must(t, member("127.9.0.2", "127.9.0.3").prepareData(t.Context()))
 	wantError(t, member("127.9.0.2", "127.9.0.4").prepareData(t.Context()), "restore that list")
 	wantError(t, member("127.9.0.2", "127.9.0.3", "127.9.0.4", "127.9.0.5").prepareData(t.Context()), "restore that list")
 }

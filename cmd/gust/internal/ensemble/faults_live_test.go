@@ -41,7 +41,7 @@ func (l *lab) crash(hosts ...int) {
 // serverPID returns 0 if the member has no JVM.
 func (l *lab) serverPID(host int) int {
 	pids, err := testbed.Of(l.home(host))
-	check(l.t, err)
+	testbed.Must(l.t, err)
 	for _, pid := range pids {
 		if slices.Contains(testbed.Argv(pid), "org.apache.zookeeper.server.quorum.QuorumPeerMain") {
 			return pid
@@ -53,7 +53,7 @@ func (l *lab) serverPID(host int) int {
 func (l *lab) create(host int, path string) {
 	l.t.Helper()
 	_, err := l.connect(host).Create(path, nil, 0, zk.WorldACL(zk.PermAll))
-	check(l.t, err)
+	testbed.Must(l.t, err)
 }
 
 func (l *lab) expectEverywhere(path string) {
@@ -78,7 +78,7 @@ func (l *lab) awaitDecision(host int) {
 // wipe deletes the disk and the log of a member that does not run.
 func (l *lab) wipe(host int) {
 	l.t.Helper()
-	check(l.t, os.RemoveAll(l.home(host)), os.Remove(l.members[host].Log))
+	testbed.Must(l.t, os.RemoveAll(l.home(host)), os.Remove(l.members[host].Log))
 }
 
 func TestEmptyMembersWaitForTheNewestCopy(t *testing.T) {
@@ -155,17 +155,17 @@ func TestAFollowerWaitsForALeaderThatIsSlowToListen(t *testing.T) {
 	logged := func(host int, text string) bool { return strings.Contains(l.members[host].Output(), text) }
 	testbed.Poll{Limit: 3 * time.Minute}.Until(t, "an election whose leader is late", func() bool {
 		l.crash(follower, leader)
-		check(t, os.Remove(l.members[follower].Log), os.Remove(l.members[leader].Log))
+		testbed.Must(t, os.Remove(l.members[follower].Log), os.Remove(l.members[leader].Log))
 		l.startMembers(follower, leader)
 		testbed.Until(t, "the leader's JVM", func() bool { return l.serverPID(leader) != 0 })
 		server := l.serverPID(leader)
 		testbed.Poll{Every: 5 * time.Millisecond}.Until(t, "the follower's vote", func() bool {
 			return logged(follower, "n.leader:2") || logged(follower, "LEADING")
 		})
-		check(t, syscall.Kill(server, syscall.SIGSTOP))
+		testbed.Must(t, syscall.Kill(server, syscall.SIGSTOP))
 		frozen := time.Now()
 		testbed.Until(t, "the end of the freeze", func() bool { return time.Since(frozen) > slowness })
-		check(t, syscall.Kill(server, syscall.SIGCONT))
+		testbed.Must(t, syscall.Kill(server, syscall.SIGCONT))
 		return logged(follower, "Unexpected exception, tries=0")
 	})
 	l.await(roleQuorum, follower, leader)

@@ -44,11 +44,11 @@ func TestPurgeKeepsWhatAStartNeeds(t *testing.T) {
 			if !isDamaged {
 				content = intactSnapshot()
 			}
-			check(t, os.WriteFile(filepath.Join(dir, file), content, 0o600))
+			testbed.Must(t, os.WriteFile(filepath.Join(dir, file), content, 0o600))
 		}
-		check(t, purgeDir(dir, c.keep))
+		testbed.Must(t, purgeDir(dir, c.keep))
 		entries, err := os.ReadDir(dir)
-		check(t, err)
+		testbed.Must(t, err)
 		var left []string
 		for _, entry := range entries {
 			left = append(left, entry.Name())
@@ -64,11 +64,11 @@ func TestADamagedSnapshotGoesOnlyIfAnOlderOneIsIntact(t *testing.T) {
 	unfinished := intactSnapshot()[:16]
 	for want, older := range map[int][]byte{1: intactSnapshot(), 2: unfinished} {
 		dir := t.TempDir()
-		check(t, os.WriteFile(filepath.Join(dir, "snapshot.10"), older, 0o600))
-		check(t, os.WriteFile(filepath.Join(dir, "snapshot.20"), unfinished, 0o600))
-		check(t, removeDamaged(dir))
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, "snapshot.10"), older, 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, "snapshot.20"), unfinished, 0o600))
+		testbed.Must(t, removeDamaged(dir))
 		left, err := os.ReadDir(dir)
-		check(t, err)
+		testbed.Must(t, err)
 		if len(left) != want {
 			t.Errorf("%v are left, want %d files", left, want)
 		}
@@ -99,13 +99,13 @@ func TestTheVolumeDecidesWhatIsKept(t *testing.T) {
 func TestTheSnapshotThatAPurgeKeepsSurvivesAPowerCut(t *testing.T) {
 	disk := testbed.NewPowerDisk(t)
 	newest := filepath.Join(disk.Dir, "snapshot.10")
-	check(t, os.WriteFile(filepath.Join(disk.Dir, "snapshot.0"), intactSnapshot(), 0o600))
-	check(t, os.WriteFile(newest, intactSnapshot(), 0o600))
-	check(t, purgeDir(disk.Dir, 1))
+	testbed.Must(t, os.WriteFile(filepath.Join(disk.Dir, "snapshot.0"), intactSnapshot(), 0o600))
+	testbed.Must(t, os.WriteFile(newest, intactSnapshot(), 0o600))
+	testbed.Must(t, purgeDir(disk.Dir, 1))
 	disk.Cut()
 	disk.Reboot()
 	got, err := os.ReadFile(newest)
-	check(t, err)
+	testbed.Must(t, err)
 	if !slices.Equal(got, intactSnapshot()) {
 		t.Errorf("got %q, want %q", got, intactSnapshot())
 	}

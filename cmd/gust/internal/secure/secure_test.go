@@ -8,7 +8,6 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"io/fs"
 	"os"
 	"os/user"
@@ -24,13 +23,6 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-func check(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func members() []Member {
 	return []Member{{Kind: Host, Name: "n1.example.com", Aliases: []string{"10.0.0.1", "*.pods.example"}}, {Kind: User, Name: "ann", Admin: true}}
 }
@@ -42,8 +34,8 @@ func roles() Roles {
 func create(t *testing.T) *Cluster {
 	t.Helper()
 	c, err := Create(t.TempDir(), members(), roles(), 30)
-	check(t, err)
-	t.Cleanup(func() { check(t, c.Close()) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, c.Close()) })
 	return c
 }
 
@@ -53,7 +45,7 @@ func (c *Cluster) hostDir() string { return c.DirOf(Host, "n1.example.com") }
 func snapshot(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	check(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+	testbed.Must(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		if err != nil || info.IsDir() {
 			return err
 		}
@@ -69,7 +61,7 @@ func snapshot(t *testing.T, dir string) map[string]string {
 func load(t *testing.T, dir string) config.Conf {
 	t.Helper()
 	conf, sources, err := config.Load(config.Options{ConfDir: dir})
-	check(t, err)
+	testbed.Must(t, err)
 	if len(sources.Warnings) > 0 {
 		t.Errorf("the conf has warnings: %q", sources.Warnings)
 	}
@@ -90,9 +82,9 @@ func TestAnInstalledHostHasNoOpenPortAndKeepsItsOwnSettings(t *testing.T) {
 		"braces":   "{nimbus.seeds: [localhost], ui.https.port: 443, mine: é}",
 	} {
 		dir := filepath.Join(t.TempDir(), "a #b: \"c\"")
-		check(t, os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, stormYAML), []byte(before), 0o644))
+		testbed.Must(t, os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, stormYAML), []byte(before), 0o644))
 		done, err := Install(c.hostDir(), dir, nil)
-		check(t, err)
+		testbed.Must(t, err)
 		conf, files := load(t, dir), snapshot(t, dir)
 		if !done.ConfChanged || !slices.Equal(done.Replaced, []string{config.NimbusSeeds}) || files[done.Backups[0]] != before {
 			t.Errorf("%s: %+v", name, done)
@@ -120,19 +112,19 @@ func TestASupervisorsDirectoryHasNoSecretOfTheDaemons(t *testing.T) {
 	c := create(t)
 	dir := t.TempDir()
 	_, err := Install(c.hostDir(), dir, nil)
-	check(t, err)
+	testbed.Must(t, err)
 	if conf := load(t, dir); conf.Has(config.GustZookeeperSupervisorACL) || !conf.Bool(config.GustWorkerActsAsOwner, false) {
 		t.Error("a cluster without such a host has its settings")
 	}
 	_, err = c.Add([]Member{{Kind: Host, Name: "w1", SupervisorOnly: true}}, Roles{}, 30)
-	check(t, err, c.read())
+	testbed.Must(t, err, c.read())
 	for path, content := range snapshot(t, c.DirOf(Host, "w1")) {
 		if strings.Contains(content, c.record.Secrets.Zookeeper) {
 			t.Errorf("%s has the daemons' password", path)
 		}
 	}
 	_, err = Install(c.hostDir(), dir, nil)
-	check(t, err)
+	testbed.Must(t, err)
 	conf := load(t, dir)
 	if !conf.Has(config.GustZookeeperSupervisorACL) || slices.Contains(conf.Strings(config.NimbusAdmins), supervisorUser) || c.record.Version != supervisorVersion {
 		t.Errorf("the admins are %v, and the record has version %d", conf.Strings(config.NimbusAdmins), c.record.Version)
@@ -156,7 +148,7 @@ func TestAConflictChangesNothing(t *testing.T) {
 		blockBegin: "is missing",
 	} {
 		dir := t.TempDir()
-		check(t, os.WriteFile(filepath.Join(dir, stormYAML), []byte(before), 0o600))
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, stormYAML), []byte(before), 0o600))
 		_, err := Install(c.hostDir(), dir, nil)
 		if files := snapshot(t, dir); err == nil || !strings.Contains(err.Error(), want) || len(files) != 1 || files[filepath.Join(dir, stormYAML)] != before {
 			t.Errorf("%s: %v, and %d files", before, err, len(files))
@@ -164,7 +156,7 @@ func TestAConflictChangesNothing(t *testing.T) {
 	}
 	dir := t.TempDir()
 	_, err := Install(c.hostDir(), dir, nil)
-	check(t, err)
+	testbed.Must(t, err)
 	for from, want := range map[string]string{c.DirOf(User, "ann"): "configuration of a host", create(t).hostDir(): "another cluster", c.dir: "has neither"} {
 		if _, err := Install(from, dir, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", from, err, want)
@@ -176,12 +168,12 @@ func TestInstallGivesTheFilesToTheDaemonsAccount(t *testing.T) {
 	t.Parallel()
 	testbed.NeedRoot(t, "to give files to another user")
 	dir := t.TempDir()
-	check(t, os.WriteFile(filepath.Join(dir, stormYAML), []byte("supervisor.run.worker.as.user: true"), 0o644))
+	testbed.Must(t, os.WriteFile(filepath.Join(dir, stormYAML), []byte("supervisor.run.worker.as.user: true"), 0o644))
 	_, err := Install(create(t).hostDir(), dir, &user.User{Uid: "61000", Gid: "61000"})
-	check(t, err)
+	testbed.Must(t, err)
 	for name, mode := range map[string]fs.FileMode{stormYAML: 0o600, authYAML: 0o600, "secure/" + hostStore: 0o600, "secure/" + workerStore: 0o644} {
 		info, err := os.Stat(filepath.Join(dir, name))
-		check(t, err)
+		testbed.Must(t, err)
 		if owner, _ := info.Sys().(*syscall.Stat_t); owner.Uid != 61000 || info.Mode() != mode {
 			t.Errorf("%s has the owner %d and the mode %v", name, owner.Uid, info.Mode())
 		}
@@ -202,10 +194,10 @@ func TestOnlyAHostsCertificatePassesForAServer(t *testing.T) {
 	t.Parallel()
 	c := create(t)
 	roots, err := keystore.File{Path: filepath.Join(c.DirOf(User, "ann"), trustStore), Password: trustPassword}.Trusted()
-	check(t, err)
+	testbed.Must(t, err)
 	passes := func(path, password, name string) bool {
 		pair, err := keystore.File{Path: path, Password: password}.Key()
-		check(t, err)
+		testbed.Must(t, err)
 		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: name})
 		return err == nil
 	}
@@ -226,39 +218,39 @@ func TestARunningServerRefusesEveryCertificateOfARevokedUser(t *testing.T) {
 	c, dir := create(t), t.TempDir()
 	install := func() {
 		_, err := Install(c.hostDir(), dir, nil)
-		check(t, err)
+		testbed.Must(t, err)
 	}
 	install()
 	conf := load(t, dir)
 	server, err := keystore.Server(storeOf(conf, "gust.tls.keystore"), storeOf(conf, "gust.tls.truststore"))
-	check(t, err)
+	testbed.Must(t, err)
 	accepted := func(state tls.ConnectionState) bool {
 		cfg, err := server.GetConfigForClient(nil)
-		check(t, err)
+		testbed.Must(t, err)
 		return cfg.VerifyConnection == nil || cfg.VerifyConnection(state) == nil
 	}
 	ann := func() tls.ConnectionState {
 		pair, err := keystore.File{Path: filepath.Join(c.DirOf(User, "ann"), userPEM)}.Key()
-		check(t, err)
+		testbed.Must(t, err)
 		return tls.ConnectionState{PeerCertificates: []*x509.Certificate{pair.Leaf}}
 	}
 	first := ann()
 	_, err = c.Renew([]string{"ann"}, 30)
-	check(t, err)
+	testbed.Must(t, err)
 	second := ann()
 	if !accepted(first) || !accepted(second) || first.PeerCertificates[0].Equal(second.PeerCertificates[0]) {
 		t.Fatal("a renewal must make a second valid certificate")
 	}
 	_, errRevoke := c.Revoke("ann")
 	_, errAdd := c.Add([]Member{{Kind: User, Name: "ann"}}, Roles{}, 30)
-	check(t, errRevoke, errAdd)
+	testbed.Must(t, errRevoke, errAdd)
 	install()
 	if accepted(first) || accepted(second) || !accepted(ann()) || slices.Contains(load(t, dir).Strings(config.NimbusAdmins), "ann") {
 		t.Errorf("accepted: first %v, second %v, new %v; admins: %v", accepted(first), accepted(second), accepted(ann()), load(t, dir)[config.NimbusAdmins])
 	}
 	peers := storeOf(conf, "gust.tls.truststore")
 	whole, err := os.ReadFile(peers.Path)
-	check(t, err, os.WriteFile(peers.Path, whole[:len(whole)-40], 0o600))
+	testbed.Must(t, err, os.WriteFile(peers.Path, whole[:len(whole)-40], 0o600))
 	if _, err := keystore.Server(storeOf(conf, "gust.tls.keystore"), peers); err == nil {
 		t.Error("a revocation list that is cut off is ignored")
 	}
@@ -268,7 +260,7 @@ func TestAnAuthorityIsNeverOverwrittenOrHalfRead(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c, err := Create(dir, members(), roles(), 30)
-	check(t, err, c.Close())
+	testbed.Must(t, err, c.Close())
 	before := snapshot(t, dir)
 	if _, err := Create(dir, members(), roles(), 30); err == nil || snapshot(t, dir)[c.path(mainCAFile)] != before[c.path(mainCAFile)] {
 		t.Errorf("a second authority: %v", err)
@@ -278,7 +270,7 @@ func TestAnAuthorityIsNeverOverwrittenOrHalfRead(t *testing.T) {
 		"cut off": record[:len(record)/2], "newer": bytes.Replace(record, []byte(`"version": 1`), []byte(`"version": 3`), 1),
 		"flipped": bytes.Replace(record, []byte(`"metrics"`), []byte(`"metricr"`), 1), "path": bytes.Replace(record, []byte(`"ann"`), []byte(`"../a"`), 1),
 	} {
-		check(t, os.WriteFile(c.path(recordFile), damaged, 0o600))
+		testbed.Must(t, os.WriteFile(c.path(recordFile), damaged, 0o600))
 		if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), recordFile) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -3,7 +3,6 @@
 package setupcmd
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestFoundHomeDoesNotMoveData covers the daemon that ran without a home, or with another version, before one was found.
@@ -29,11 +29,11 @@ func TestFoundHomeDoesNotMoveData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
 			home := filepath.Join(root, "home")
-			must(t, os.Mkdir(home, 0o700), os.Mkdir(filepath.Join(root, "work"), 0o700), os.MkdirAll(filepath.Join(root, test.used, "storm-local", "blobs"), 0o700))
+			testbed.Must(t, os.Mkdir(home, 0o700), os.Mkdir(filepath.Join(root, "work"), 0o700), os.MkdirAll(filepath.Join(root, test.used, "storm-local", "blobs"), 0o700))
 			t.Chdir(filepath.Join(root, "work"))
 			t.Setenv("XDG_DATA_HOME", filepath.Join(root, "data"))
 			conf, sources, err := config.Load(config.Options{})
-			must(t, err)
+			testbed.Must(t, err)
 			conf[config.BlobstoreDir] = "blobstore"
 			command.PlaceData(conf, sources, stormhome.Home{Dir: home, Origin: test.origin}, false)
 			base := filepath.Join(root, test.want)
@@ -44,12 +44,5 @@ func TestFoundHomeDoesNotMoveData(t *testing.T) {
 				t.Errorf("blobs in %s, want them in %s", blobs, base)
 			}
 		})
-	}
-}
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
 	}
 }

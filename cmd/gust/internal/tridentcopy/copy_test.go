@@ -20,22 +20,16 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func newStore(t *testing.T, root string, nodes map[string]string) Store {
 	t.Helper()
 	zkServer, err := server.New(server.Config{Addr: "127.0.0.1:0", Dir: t.TempDir()}, zap.NewNop())
-	must(t, err)
+	testbed.Must(t, err)
 	addr, err := zkServer.Listen()
-	must(t, err)
+	testbed.Must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- zkServer.Run(ctx) }()
@@ -60,7 +54,7 @@ func dial(t *testing.T, s Store, login string) *zk.Conn {
 		cfg.Scheme, cfg.Auth = "digest", []byte(login)
 	}
 	conn, err := cluster.Dial(t.Context(), cfg)
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(conn.Close)
 	return conn
 }
@@ -72,17 +66,17 @@ func put(t *testing.T, s Store, name, data string) {
 	for _, part := range strings.Split(path.Join(s.Root, name), "/")[1:] {
 		at += "/" + part
 		if _, err := s.Conn.Create(at, []byte(s.Servers[0]), 0, zk.WorldACL(zk.PermAll)); !errors.Is(err, zk.ErrNodeExists) {
-			must(t, err)
+			testbed.Must(t, err)
 		}
 	}
 	_, err := s.Conn.Set(at, []byte(data), -1)
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 func leaves(t *testing.T, s Store) map[string]string {
 	t.Helper()
 	all, err := read(t.Context(), s.Conn, s.Root)
-	must(t, err)
+	testbed.Must(t, err)
 	found := map[string]string{}
 	for name, n := range all {
 		if name != "/" && !all.hasChildren(name) {
@@ -169,13 +163,13 @@ func TestACLsAreKept(t *testing.T) {
 	from, to := newStore(t, "/transactional", twoSpouts()), newStore(t, "/transactional", nil)
 	stranger := to.Conn
 	_, err := from.Conn.SetACL("/transactional/a/user", zk.DigestACL(zk.PermAll, "ann", "secret"), -1)
-	must(t, err)
+	testbed.Must(t, err)
 	if _, err := copyNow(t, from, to, Options{}); err == nil || !strings.Contains(err.Error(), "/transactional/a/user needs a login") {
 		t.Errorf("without a login: %v", err)
 	}
 	from.Conn, to.Conn = dial(t, from, "ann:secret"), dial(t, to, "ann:secret")
 	_, err = copyNow(t, from, to, Options{})
-	must(t, err)
+	testbed.Must(t, err)
 	if _, _, err := stranger.Get("/transactional/a/user"); !errors.Is(err, zk.ErrNoAuth) {
 		t.Errorf("a client without the login reads the copy: %v", err)
 	}

@@ -10,7 +10,6 @@ package large
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -24,13 +23,6 @@ import (
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // eventually waits until a check passes.
 func eventually(t *testing.T, what string, check func() error) {
@@ -63,11 +55,11 @@ func buildProgram(t *testing.T) string {
 func linesOf(t *testing.T, dir, pattern string) map[string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, pattern))
-	must(t, err)
+	testbed.Must(t, err)
 	all := map[string][]string{}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
-		must(t, err)
+		testbed.Must(t, err)
 		lines := strings.Split(string(text), "\n")
 		all[filepath.Base(path)] = lines[:len(lines)-1]
 	}
@@ -89,7 +81,7 @@ func submitIDs(t *testing.T, home *gustcluster.Site, program string, tasks int, 
 		args = append(args, "-c", entry)
 	}
 	_, err := try(t, home, []string{DirVariable + "=" + j.dir, fmt.Sprint(TasksVariable, "=", tasks)}, args...)
-	must(t, err)
+	testbed.Must(t, err)
 	return j
 }
 
@@ -121,10 +113,10 @@ func (j idsJob) expectWhole() int {
 	}
 	acked := len(missing)
 	for file := range linesOf(j.t, j.dir, keptFiles+"*") {
-		must(j.t, os.Remove(filepath.Join(j.dir, file)))
+		testbed.Must(j.t, os.Remove(filepath.Join(j.dir, file)))
 	}
 	ask := filepath.Join(j.dir, askFile)
-	must(j.t, os.WriteFile(ask, nil, 0o600))
+	testbed.Must(j.t, os.WriteFile(ask, nil, 0o600))
 	eventually(j.t, "all acked tuples to be in the state", func() error {
 		kept := map[string]bool{}
 		lists := linesOf(j.t, j.dir, keptFiles+"*")
@@ -139,7 +131,7 @@ func (j idsJob) expectWhole() int {
 		}
 		return nil
 	})
-	must(j.t, os.Remove(ask))
+	testbed.Must(j.t, os.Remove(ask))
 	return acked
 }
 
@@ -155,7 +147,7 @@ func submitSums(t *testing.T, home *gustcluster.Site, program string, sites []st
 	t.Helper()
 	j := sumsJob{t, t.TempDir(), len(sites)}
 	_, err := try(t, home, []string{DirVariable + "=" + j.dir, SitesVariable + "=" + strings.Join(sites, " ")}, "submit", program)
-	must(t, err)
+	testbed.Must(t, err)
 	return j
 }
 
@@ -193,7 +185,7 @@ func (j sumsJob) expectExact() {
 			want[pane{at.Truncate(window).UnixMilli(), e.Key}] += e.Value
 		}
 	}
-	must(j.t, os.WriteFile(filepath.Join(j.dir, finishFile), nil, 0o600))
+	testbed.Must(j.t, os.WriteFile(filepath.Join(j.dir, finishFile), nil, 0o600))
 	eventually(j.t, "the last results of the dataflow", func() error {
 		if have := len(j.output()); have < len(want) {
 			return fmt.Errorf("there are %d of %d", have, len(want))
@@ -202,7 +194,7 @@ func (j sumsJob) expectExact() {
 	})
 	for _, line := range j.output() {
 		var got sum
-		must(j.t, json.Unmarshal([]byte(line), &got))
+		testbed.Must(j.t, json.Unmarshal([]byte(line), &got))
 		at := pane{got.Start, got.Key}
 		if value, expected := want[at]; !expected || value != got.Value {
 			j.t.Fatalf("the result %s is repeated, or should be %d", line, value)

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
@@ -31,7 +32,7 @@ func (s *site) list(peers ...*site) {
 	}
 	for _, daemon := range []string{gustcluster.Nimbus, gustcluster.Gateway} {
 		s.MoreOf[daemon] = []string{"gust.federation.peers: [" + strings.Join(entries, ", ") + "]"}
-		must(s.t, s.WriteConfOf(daemon))
+		testbed.Must(s.t, s.WriteConfOf(daemon))
 	}
 }
 
@@ -75,7 +76,7 @@ func TestASiteJoinsBesideAReleasedGateway(t *testing.T) {
 			joiner.awaitUp("old")
 			path, _ := sites.Files(old.Dir, old.name) // The first release shows no fingerprint.
 			certificate, err := os.ReadFile(path)
-			must(t, err)
+			testbed.Must(t, err)
 			joiner.gust("site", "accept", "old", roster.FingerprintOf(string(certificate)))
 			submitIDs(t, eu.Site, program, 3, `gust.topology.sites={"*": ["eu", "old", "new"]}`).expectWhole()
 		})

@@ -47,7 +47,7 @@ func startSite(t *testing.T, wan *netns.WAN, name string, has equipment) *site {
 	t.Helper()
 	s := &site{equipment: has, t: t, name: name, public: wan.Public(name)}
 	dir := filepath.Join(t.ArtifactDir(), name)
-	must(t, sites.NewIdentity(dir, name))
+	testbed.Must(t, sites.NewIdentity(dir, name))
 	certificate, key := sites.Files(dir, name)
 	more := []string{"gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key}
 	if has.standby {
@@ -66,7 +66,7 @@ func startSite(t *testing.T, wan *netns.WAN, name string, has equipment) *site {
 		}
 	}})
 	state, err := s.State(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(state.Close)
 	s.store = sitestore.New(state)
 	return s
@@ -87,9 +87,9 @@ func (s *site) startGateway(i int) {
 		argv = append(argv, "--bind", s.public[i])
 	}
 	daemon := s.gateways()[i]
-	must(s.t, s.WriteConfOf(daemon))
+	testbed.Must(s.t, s.WriteConfOf(daemon))
 	_, err := s.LaunchCommand(daemon, argv)
-	must(s.t, err)
+	testbed.Must(s.t, err)
 }
 
 func (s *site) startGateways() {
@@ -102,7 +102,7 @@ func (s *site) startGateways() {
 func (s *site) gust(args ...string) string {
 	s.t.Helper()
 	out, err := try(s.t, s.Site, nil, args...)
-	must(s.t, err)
+	testbed.Must(s.t, err)
 	return out
 }
 
@@ -188,7 +188,7 @@ func (s *site) awaitStandby() int {
 func (s *site) loseGateway(i int) {
 	s.t.Helper()
 	daemon := s.gateways()[i]
-	must(s.t, s.Site.Kill(daemon), os.RemoveAll(s.LocalDir(daemon)))
+	testbed.Must(s.t, s.Site.Kill(daemon), os.RemoveAll(s.LocalDir(daemon)))
 }
 
 // describe returns what an operator would look at. It also works in a cleanup function.

@@ -157,7 +157,7 @@ func (f *federation) submit(program string) {
 		}
 	}
 	placement, err := json.Marshal(map[string][]string{"*": all})
-	must(f.t, err)
+	testbed.Must(f.t, err)
 	f.ids = submitIDs(f.t, f.sites[home].Site, program, members, "gust.topology.sites="+string(placement))
 	f.sums = submitSums(f.t, f.sites[home].Site, program, all)
 }

@@ -64,7 +64,7 @@ func starve(t *testing.T, daemons []*gustcluster.Daemon) (rounds <-chan struct{}
 func reactions(t *testing.T, state *cluster.State, since time.Time) map[cluster.EventKind]int {
 	t.Helper()
 	events, err := state.Events(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	count := map[cluster.EventKind]int{}
 	for _, e := range events {
 		if e.Time >= since.UnixMilli() {
@@ -83,7 +83,7 @@ func TestStarvedSupervisorsKeepTheirWork(t *testing.T) {
 	}
 	c := rig.Start(t, rig.Options{Supervisors: names})
 	state, err := c.State(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	defer state.Close()
 	var daemons []*gustcluster.Daemon
 	for _, name := range names {

@@ -8,7 +8,6 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -38,17 +37,10 @@ type words struct {
 	ctx context.Context //nolint:containedctx // a test's fixture
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func startBroker(t *testing.T) *kafkatest.Broker {
 	t.Helper()
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir(), Properties: []string{"log.cleaner.backoff.ms=200"}})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(broker.Close)
 	return broker
 }
@@ -64,8 +56,8 @@ func startWords(t *testing.T) *words {
 	}
 	for _, name := range supervisors() {
 		memory, err := os.MkdirTemp("/dev/shm", "gust-machine-") //nolint:usetesting // it must be on a tmpfs
-		must(t, err)
-		t.Cleanup(func() { must(t, os.RemoveAll(memory)) })
+		testbed.Must(t, err)
+		t.Cleanup(func() { testbed.Must(t, os.RemoveAll(memory)) })
 		o.Supervisors[name] = "localhost"
 		o.MoreOf[name] = []string{`gust.state.dir: "` + memory + `"`}
 	}
@@ -73,7 +65,7 @@ func startWords(t *testing.T) *words {
 	ctx, cancel := context.WithTimeout(t.Context(), testLimit)
 	t.Cleanup(cancel)
 	jar, err := kafkawords.BuildJar(ctx, t.TempDir())
-	must(t, err)
+	testbed.Must(t, err)
 	binary := testbed.Gust(t)
 	home := testbed.Need(t, testbed.Home)
 	job := &kafkawords.Job{Name: "words", Jar: jar, Out: t.TempDir(), Broker: startBroker(t)}
@@ -86,7 +78,7 @@ func startWords(t *testing.T) *words {
 		}
 		return string(said), err
 	}
-	must(t, site.Start(ctx), job.Create(ctx))
+	testbed.Must(t, site.Start(ctx), job.Create(ctx))
 	return &words{Job: job, t: t, site: site, ctx: ctx}
 }
 
@@ -100,7 +92,7 @@ func (w *words) step(name string, operate func()) {
 	began := time.Now()
 	w.Begin(name)
 	operate()
-	must(w.t, w.AwaitCommitted(ctx))
+	testbed.Must(w.t, w.AwaitCommitted(ctx))
 	w.ctx = whole
 	w.t.Logf("%s took %v", name, time.Since(began).Round(time.Second))
 }
@@ -115,20 +107,20 @@ func (w *words) feed() func() error {
 func (w *words) gust(args ...string) string {
 	w.t.Helper()
 	said, err := w.Gust(w.ctx, args...)
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	return said
 }
 
 func (w *words) submit(conf ...string) string {
 	w.t.Helper()
 	said, err := w.Submit(w.ctx, conf...)
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	return said
 }
 
 func (w *words) await(what string, holds func() bool) {
 	w.t.Helper()
-	must(w.t, testbed.Await(w.ctx, what, 100*time.Millisecond, func() (bool, error) { return holds(), nil }))
+	testbed.Must(w.t, testbed.Await(w.ctx, what, 100*time.Millisecond, func() (bool, error) { return holds(), nil }))
 }
 
 func (w *words) awaitOutput(want string, args ...string) {
@@ -139,14 +131,14 @@ func (w *words) awaitOutput(want string, args ...string) {
 func (w *words) workers() []gustcluster.Worker {
 	w.t.Helper()
 	workers, err := w.site.Workers()
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	return workers
 }
 
 func (w *words) idOf(supervisor string) string {
 	w.t.Helper()
 	id, err := w.site.SupervisorID(supervisor)
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	return id
 }
 
@@ -167,7 +159,7 @@ func (w *words) drainAWorker() {
 func (w *words) restartSupervisors() {
 	w.t.Helper()
 	for _, name := range supervisors() {
-		w.drain(name, func() { must(w.t, w.site.Kill(name), w.site.StartDaemon(w.ctx, name)) })
+		w.drain(name, func() { testbed.Must(w.t, w.site.Kill(name), w.site.StartDaemon(w.ctx, name)) })
 	}
 }
 
@@ -188,7 +180,7 @@ func (w *words) kill() {
 func (w *words) compare() map[string]kafkawords.Errors {
 	w.t.Helper()
 	wrong, err := w.Compare(w.ctx)
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	return wrong
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kafkawords"
 )
 
@@ -47,17 +48,17 @@ func TestCountsAreExactAfterTenPlannedOperations(t *testing.T) {
 		w.passPoison()
 		w.submit(twoWorkers, "words.fixed=yes")
 	})
-	must(t, stop())
+	testbed.Must(t, stop())
 	w.expectExact()
 }
 
 // passPoison writes a record that keeps failing, and waits until later records of its partition are counted.
 func (w *words) passPoison() {
 	w.t.Helper()
-	must(w.t, w.Write(w.ctx, "poison"), w.Write(w.ctx, "successor"))
+	testbed.Must(w.t, w.Write(w.ctx, "poison"), w.Write(w.ctx, "successor"))
 	w.await("the successor of the failing record", func() bool {
 		samples, err := w.Samples(w.ctx)
-		must(w.t, err)
+		testbed.Must(w.t, err)
 		return samples[0].Counts["successor"]+samples[1].Counts["successor"] > 0
 	})
 }
@@ -70,7 +71,7 @@ func TestKeyValueStateIsExactAfterPlannedOperations(t *testing.T) {
 	w.step("update", submit)
 	w.step("rolling-restart", w.restartSupervisors)
 	w.step("rebalance", func() { w.rebalance(1) })
-	must(t, stop())
+	testbed.Must(t, stop())
 	w.expectExact()
 }
 
@@ -78,9 +79,9 @@ func TestFaultsLoseNothing(t *testing.T) {
 	w := startWords(t)
 	stop := w.feed()
 	w.step("submit", func() { w.submit(twoWorkers, earliest) })
-	w.step("crash", func() { must(t, w.workers()[0].Kill()) })
+	w.step("crash", func() { testbed.Must(t, w.workers()[0].Kill()) })
 	w.step("nimbus", w.killNimbusInAPause)
-	must(t, stop())
+	testbed.Must(t, stop())
 	w.step("broker", w.updateWithoutTheBroker)
 	wrong := w.compare()
 	t.Logf("at %d words a second, the errors are %+v", kafkawords.Rate*kafkawords.WordsPerRecord, wrong)
@@ -98,33 +99,33 @@ func TestFaultsLoseNothing(t *testing.T) {
 func (w *words) hold() (release func()) {
 	w.t.Helper()
 	held := filepath.Join(w.Out, "held")
-	must(w.t, w.Write(w.ctx, "hold"))
+	testbed.Must(w.t, w.Write(w.ctx, "hold"))
 	w.await("the bolt to hold a tuple", func() bool {
 		_, err := os.Stat(held)
 		return err == nil
 	})
-	return func() { must(w.t, os.Remove(held)) }
+	return func() { testbed.Must(w.t, os.Remove(held)) }
 }
 
 func (w *words) killNimbusInAPause() {
 	w.t.Helper()
 	id, err := w.site.TopologyID(w.ctx, w.Name)
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	state, err := w.site.State(w.ctx)
-	must(w.t, err)
+	testbed.Must(w.t, err)
 	paused := func() bool {
 		base, err := state.Storm(w.ctx, id)
-		must(w.t, err)
+		testbed.Must(w.t, err)
 		return cluster.HasSpoutPause(base)
 	}
 	supervisor := w.idOf(w.workers()[0].Supervisor)
 	w.gust("drain", supervisor, "--no-wait")
 	w.await("the pause", paused)
-	must(w.t, w.site.Kill(gustcluster.Nimbus))
+	testbed.Must(w.t, w.site.Kill(gustcluster.Nimbus))
 	if !paused() {
 		w.t.Log("the pause had ended before Nimbus was killed")
 	}
-	must(w.t, w.site.StartDaemon(w.ctx, gustcluster.Nimbus))
+	testbed.Must(w.t, w.site.StartDaemon(w.ctx, gustcluster.Nimbus))
 	w.await("the end of the pause", func() bool { return !paused() })
 	w.gust("drain", supervisor)
 	w.gust("drain", supervisor, "--undo")
@@ -133,7 +134,7 @@ func (w *words) killNimbusInAPause() {
 // updateWithoutTheBroker lets a tuple finish after the broker has died. The update's drain ends only if its ack reaches the spout.
 func (w *words) updateWithoutTheBroker() {
 	w.t.Helper()
-	must(w.t, w.AwaitCommitted(w.ctx))
+	testbed.Must(w.t, w.AwaitCommitted(w.ctx))
 	release := w.hold()
 	w.Broker.Kill()
 	release()
@@ -143,5 +144,5 @@ func (w *words) updateWithoutTheBroker() {
 		updated <- err
 	}()
 	w.awaitOutput("the position of a Kafka spout was not stored", "events")
-	must(w.t, w.Broker.Restart(w.ctx), <-updated)
+	testbed.Must(w.t, w.Broker.Restart(w.ctx), <-updated)
 }

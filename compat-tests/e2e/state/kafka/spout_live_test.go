@@ -25,7 +25,7 @@ const unknownConnector = "anUnknownConnectorRunsAsOnStorm"
 func scenarios(t *testing.T) (names []string) {
 	t.Helper()
 	source, err := os.ReadFile("java/Scenarios.java")
-	must(t, err)
+	testbed.Must(t, err)
 	for _, match := range regexp.MustCompile(`(?m)^    static void (\w+)\(\)`).FindAllSubmatch(source, -1) {
 		names = append(names, string(match[1]))
 	}
@@ -52,7 +52,7 @@ func TestTheSpoutRecordByRecord(t *testing.T) {
 func runScenarios(t *testing.T, broker *kafkatest.Broker, connector string, names ...string) {
 	t.Helper()
 	root, err := testbed.Root()
-	must(t, err)
+	testbed.Must(t, err)
 	classes := t.TempDir()
 	library := filepath.Join(root, "internal", "runtimes", "jars", "gust-state.jar")
 	path := strings.Join([]string{testbed.Need(t, testbed.Home) + "/lib-worker/*", connector + "/*", library, classes}, ":")
