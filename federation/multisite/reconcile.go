@@ -186,11 +186,14 @@ func Reconcile(here, peer string, records []Record, theirs View, mayGiveOrders b
 		}
 		order, offered := theirs.Offered[s.ID]
 		_, member := ours[s.ID]
+		// A site part that has ended by its expired lease is forgotten, so that it can be admitted again.
+		leaseExpired := order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0
+		canForget := !offered || leaseExpired
 		switch {
 		case member && mayGiveOrders && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
 			step(Obey, s.ID, theirs.Held[s.ID])
 		case s.Home != peer:
-		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // After an expired lease, this lets the site part be admitted again.
+		case s.Ended && canForget:
 			step(Forget, s.ID, Order{})
 		case s.Ended:
 		case !offered && s.Order.Kill == nil:
