@@ -21,17 +21,22 @@ import (
 type FieldNotice struct {
 	Component, Text string
 	Time            time.Time
-	// Restored is set if it names the stored state with which the bolt has crashed. Otherwise it says what weakens the guarantee.
-	Restored bool
+	Kind            fieldstate.NoticeKind
 }
 
 func (l check) fieldNotices(t *Topology) {
 	loops := slices.ContainsFunc(t.Workers, func(w Worker) bool { return len(w.Restarts) >= monitor.CrashLoop })
 	for _, n := range t.FieldNotices {
 		p := monitor.Problem{Where: monitor.Where{Component: n.Component}, Since: n.Time.UnixMilli()}
+		why, advice, _ := strings.Cut(n.Text, ". ")
 		switch {
-		case !n.Restored:
-			why, advice, _ := strings.Cut(n.Text, ". ")
+		case n.Kind == fieldstate.Large:
+			p.Kind = monitor.ProblemStateGrowing
+			p.Severity = monitor.Warning
+			p.What = fmt.Sprintf("the kept fields of %q grow towards a limit that ends the worker", n.Component)
+			p.Why = rootcause.Abridged(why, monitor.LongestWhy)
+			p.Advice = rootcause.Abridged(advice, monitor.LongestWhy)
+		case n.Kind == fieldstate.Inexact:
 			p.Kind = monitor.ProblemStateInexact
 			p.Severity = monitor.Notice
 			p.What = fmt.Sprintf("kept state can be inexact after a restart, because of the component %q", n.Component)

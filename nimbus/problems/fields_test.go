@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -22,16 +23,17 @@ func TestRestoredStateIsSuspectOnlyWhileItsWorkerKeepsRestarting(t *testing.T) {
 		age      time.Duration
 		want     []string
 	}{
-		{1, 0, []string{"state-inexact", "worker-restarting"}},
-		{3, 0, []string{"state-inexact", "state-suspect", "worker-restarting"}},
-		{3, time.Hour, []string{"state-inexact", "worker-restarting"}},
+		{1, 0, []string{"state-growing", "state-inexact", "worker-restarting"}},
+		{3, 0, []string{"state-growing", "state-inexact", "state-suspect", "worker-restarting"}},
+		{3, time.Hour, []string{"state-growing", "state-inexact", "worker-restarting"}},
 	} {
 		topology := problems.Topology{
 			Flow:    &monitor.Flow{Topology: monitor.Topology{ID: "t"}},
 			Workers: []problems.Worker{{Host: "h", Port: 1, Restarts: slices.Repeat([]time.Time{now}, c.restarts)}},
 			FieldNotices: []problems.FieldNotice{
-				{Component: "count", Text: "It is so. Do this.", Time: now.Add(-c.age)},
-				{Component: "count", Text: "task 0 has failed", Time: now.Add(-c.age), Restored: true},
+				{Component: "count", Text: "It is so. Do this.", Time: now.Add(-c.age), Kind: fieldstate.Inexact},
+				{Component: "count", Text: "task 0 has failed", Time: now.Add(-c.age), Kind: fieldstate.Restored},
+				{Component: "count", Text: "It grows. Do that.", Time: now.Add(-c.age), Kind: fieldstate.Large},
 			},
 		}
 		var kinds []string

@@ -79,6 +79,7 @@ const (
 const (
 	ProblemStateInexact = "state-inexact"
 	ProblemStateSuspect = "state-suspect"
+	ProblemStateGrowing = "state-growing"
 	ProblemCommitBound  = "commit-bound"
 )
 

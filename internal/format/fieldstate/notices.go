@@ -6,27 +6,40 @@ package fieldstate
 
 import "strings"
 
+// NoticeKind is the word after "gust" with which a notice begins.
+type NoticeKind string
+
+// The kinds of notices.
+const (
+	// Inexact says what weakens the guarantee.
+	Inexact NoticeKind = "notice"
+	// Restored names the stored state with which a bolt has crashed.
+	Restored NoticeKind = "restored"
+	// Large says that fields approach the limit of a snapshot or of the heap.
+	Large NoticeKind = "large"
+)
+
 // Notice is a remark about field state that is no error.
 type Notice struct {
-	// Restored is set if it names the stored state with which a bolt has crashed. Otherwise it says what weakens the guarantee.
-	Restored bool
-	Text     string
+	Kind NoticeKind
+	Text string
 }
 
 // ParseNotice reports whether a reported error is a notice.
 func ParseNotice(reported string) (Notice, bool) {
-	if text, found := strings.CutPrefix(reported, "gust restored: "); found {
-		return Notice{Restored: true, Text: strings.TrimSpace(text)}, true
+	for _, kind := range []NoticeKind{Inexact, Restored, Large} {
+		if text, found := strings.CutPrefix(reported, "gust "+string(kind)+": "); found {
+			return Notice{Kind: kind, Text: strings.TrimSpace(text)}, true
+		}
 	}
-	text, found := strings.CutPrefix(reported, "gust notice: ")
-	return Notice{Text: strings.TrimSpace(text)}, found
+	return Notice{}, false
 }
 
 // NoticeWithin returns the notice of restored state that the stack trace of a crash has as a suppressed exception.
 func NoticeWithin(trace string) (Notice, bool) {
 	_, rest, found := strings.Cut(trace, "\tSuppressed: gust restored: ")
 	text, _, _ := strings.Cut(rest, "\n")
-	return Notice{Restored: true, Text: strings.TrimSpace(text)}, found
+	return Notice{Kind: Restored, Text: strings.TrimSpace(text)}, found
 }
 
 // ParseFastPathNotice returns why a worker has turned its fast path off, if a reported error is the notice of the class FastPathNotice.

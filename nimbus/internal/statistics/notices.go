@@ -71,16 +71,16 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 		if last != nil {
 			reported = append(reported, last)
 		}
-		hasKind := map[bool]bool{}
+		hasKind := map[fieldstate.NoticeKind]bool{}
 		for _, e := range reported {
 			notice, is := fieldstate.ParseNotice(e.Error)
 			if !is {
 				notice, is = fieldstate.NoticeWithin(e.Error)
 			}
-			if is && !hasKind[notice.Restored] {
-				hasKind[notice.Restored] = true
+			if is && !hasKind[notice.Kind] {
+				hasKind[notice.Kind] = true
 				notices = append(notices, problems.FieldNotice{
-					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0), Restored: notice.Restored,
+					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0), Kind: notice.Kind,
 				})
 			}
 		}
