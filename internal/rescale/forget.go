@@ -55,7 +55,7 @@ func (m *Removal) editFor(fields []fieldstate.Field) (e edit, _ error) {
 		case fields[i].Map == 0:
 			e.prefixes = append(e.prefixes, fieldstate.SnapshotKey, fieldstate.PiecePrefix, fieldstate.LinksKey, fieldstate.ClassesKey(0))
 		case m.Keys == nil:
-			e.prefixes = append(e.prefixes, number, fieldstate.ClassesPrefix+number, fieldstate.SizePrefix+number)
+			e.prefixes = append(e.prefixes, number, fieldstate.ClassesPrefix+number, fieldstate.SizePrefix+number, fieldstate.KeyFormsPrefix+number)
 		default: // A task counts the entries of a map whose size is missing.
 			e.prefixes = append(e.prefixes, fieldstate.SizePrefix+number)
 			for _, key := range m.Keys {

@@ -146,6 +146,8 @@ func (r *records) collect(task int, key string, value []byte) error {
 			return nil // A former snapshot has left its table behind.
 		}
 		key = fieldstate.ClassesKey(next)
+	case ofFields && strings.HasPrefix(key, fieldstate.KeyFormsPrefix):
+		return fmt.Errorf("task %d has a map whose keys are very long or are objects of the topology's classes, so their new tasks are not known", task)
 	case key == fieldstate.ClassesKey(0):
 	case r.encoder == fieldstate.TridentEncoder && (key == fieldstate.FingerprintKey || key == fieldstate.LastBatchKey || key == fieldstate.RemovalsKey):
 	default:

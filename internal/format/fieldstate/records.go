@@ -12,12 +12,15 @@ import (
 )
 
 // Version is the newest version of field state. From version 2 on, a large snapshot is stored in pieces, and auto leaves out statistics.
-const Version = ShapesVersion
+const Version = KeysVersion
 
 // ShapesVersion is the first version that keeps sets, concurrent maps and maps with shared values by key.
 const ShapesVersion = 3
 
-// The keys of records. A map's number follows ClassesPrefix and SizePrefix.
+// KeysVersion is the first version that stores keys of any class and length singly, and that stores views and lambdas.
+const KeysVersion = 4
+
+// The keys of records. A map's number follows ClassesPrefix, SizePrefix and KeyFormsPrefix.
 const (
 	CatalogKey    = "\xff\x00"
 	SnapshotKey   = "\xff\x01"
@@ -27,6 +30,8 @@ const (
 	PiecePrefix = "\xff\x07"
 	// LinksKey lists the objects of the snapshot that are also values of maps.
 	LinksKey = "\xff\x08"
+	// KeyFormsPrefix begins the record of a map that has keys of the topology's classes, or entries that are stored under numbers.
+	KeyFormsPrefix = "\xff\x09"
 )
 
 // The records of Trident state. Like a table of classes, each is merged by taking the union of its lines.

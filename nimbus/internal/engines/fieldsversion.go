@@ -24,8 +24,8 @@ func withFieldStateVersion(c *model.Code, running *model.Topology, supervisors m
 			version = min(version, cluster.FieldStateVersion(info))
 		}
 	}
-	if running != nil && running.KeepsShapes() {
-		version = max(version, fieldstate.ShapesVersion)
+	if running != nil {
+		version = max(version, running.NeededFieldState())
 	}
 	next := *c
 	next.Conf = config.Merge(c.Conf, config.Conf{config.GustStateFieldsVersion: int64(version)})

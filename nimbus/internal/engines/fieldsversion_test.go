@@ -37,7 +37,7 @@ func TestASupervisorThatJoinsLaterDoesNotGetFieldsThatItCannotRead(t *testing.T)
 	cluster.SetFieldStateVersion(supervisors["old"], 2)
 	m := model.New("")
 	m.SetSupervisors(supervisors, time.Now())
-	for version, want := range map[int64]map[string]bool{2: nil, 3: {"old": true}} {
+	for version, want := range map[int64]map[string]bool{2: nil, 3: {"old": true}, 4: {"old": true, "new": true}} {
 		running := &model.Topology{Code: &model.Code{Conf: config.Conf{config.GustStateFields: "auto", config.GustStateFieldsVersion: version}}}
 		if got := m.WithOlderFieldState(running, nil); !maps.Equal(got, want) {
 			t.Errorf("version %d excludes %v, want %v", version, got, want)

@@ -4,6 +4,7 @@ package io.github.guststream.state;
 
 import io.github.guststream.internal.store.Store;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -79,6 +80,13 @@ public final class InternalStore implements Store {
                 return Map.entry(entry.key(), entry.value());
             }
         };
+    }
+
+    @Override
+    public Iterator<Map.Entry<byte[], byte[]>> sortedEntries(byte first, List<byte[]> further) {
+        Changes over = state.uncommitted();
+        further.forEach(key -> over.put(XxHash64.hash(key), key, new byte[0]));
+        return new SortedEntries(state::page, over, first);
     }
 
     @Override

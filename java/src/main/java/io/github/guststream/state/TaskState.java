@@ -243,6 +243,11 @@ final class TaskState implements AutoCloseable {
 
     /** Yields every key once, with the value that it has at some time during the iteration. */
     synchronized Iterator<Entry> entries() {
+        return new Entries(this, uncommitted());
+    }
+
+    /** Returns a copy of the changes that the server's pages may lack. */
+    synchronized Changes uncommitted() {
         Changes over = new Changes(); // the server's answers have all that is committed
         if (prepared != null) {
             over.merge(prepared);
@@ -251,7 +256,7 @@ final class TaskState implements AutoCloseable {
             over.merge(inFlight);
         }
         over.merge(dirty);
-        return new Entries(this, over);
+        return over;
     }
 
     /** A key and its value. */

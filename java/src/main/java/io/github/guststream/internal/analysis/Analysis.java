@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 
 /** The state of one bolt or spout, as its byte code shows it. An instance is not safe for concurrent use. */
 public final class Analysis {
+    static final String TOOLS = "it holds only metrics, formatters, connections or other tools, which a new worker creates again";
+    static final String TEMPORARY = "it serves as a local variable";
+
     private static final long STEPS = 1_000_000;
     /** The steps for walking the finished heap, which are cheaper and keep no memory. */
     private static final long READING_STEPS = 20_000_000;
@@ -29,6 +32,7 @@ public final class Analysis {
     private static final Pattern EXECUTORS = Pattern.compile("org\\.apache\\.storm\\.topology\\."
             + "(BasicBoltExecutor|CheckpointTupleForwarder|(Base)?StatefulBoltExecutor)");
     private static final String OTHER_THREAD = "another thread changes it";
+    private static final String REGEX = "java/util/regex/Pattern";
 
     private final Heap heap;
     private final Classes classes;
@@ -36,6 +40,12 @@ public final class Analysis {
     private final Escapes escapes;
     private final Set<Instance> shared;
     private final Map<ClassInfo.Method, Set<Phase>> reached;
+    private final SetUps setUps;
+    private final StoredTypes storedTypes;
+    /** The changed fields by their paths, including the fields of helpers that are kept whole. */
+    private final Map<String, Guards.Place> places = new LinkedHashMap<>();
+    private List<Finding> changed;
+    private boolean tooLarge;
     private Uses uses;
 
     private Analysis(ClassLoader files, String type, List<String> serialized, int libraryDepth) {
@@ -54,6 +64,8 @@ public final class Analysis {
         reached = interpreter.reached();
         budget.add(READING_STEPS);
         escapes = new Escapes(heap, bolt);
+        setUps = new SetUps(heap, reached);
+        storedTypes = new StoredTypes(heap);
         shared = data(List.of(heap.statics), List.of(bolt));
     }
 
@@ -87,18 +99,39 @@ public final class Analysis {
 
     /** Returns the fields that {@code execute} can change, the static ones last. */
     public List<Finding> changedFields() {
+        if (changed == null) {
+            changed = List.copyOf(findChangedFields());
+        }
+        return changed;
+    }
+
+    private List<Finding> findChangedFields() {
         List<Finding> found = changedFields("", List.of(bolt));
         if (found.stream().anyMatch(Analysis::mayBeLeftOut)) {
             found.replaceAll(finding -> mayBeLeftOut(finding) ? uses().judge(finding) : finding);
         }
-        List<Finding> selected = List.copyOf(found);
-        found.replaceAll(finding -> finding.among(selected));
+        List<Finding> selected = isSpout() ? List.copyOf(found) : Guards.apply(setUps, places, found);
+        found.clear();
+        selected.forEach(finding -> found.add(isSpout() ? finding : unlessUnstorable(finding.among(selected))));
         for (String name : heap.statics.fields.keySet()) {
             if (changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
                 found.add(new Finding(Member.simpleName(name), How.NOT_COVERED, "it is static, so all tasks of a worker share it"));
             }
         }
         return found;
+    }
+
+    /** Advice must not end the worker at a commit. */
+    private Finding unlessUnstorable(Finding finding) {
+        String type = locate(List.of(bolt), finding.path()).filter(at -> finding.canBeKept())
+                .map(at -> storedTypes.unstorable(last(at.chain).targets(at.field.member().name()), at.chain))
+                .filter(Objects::nonNull).findFirst().orElse(null);
+        if (type == null) {
+            return finding;
+        }
+        String reason = "it holds an object that Java can neither open nor serialize (" + type + ")";
+        return finding.has(Traits.Flag.NEWLY_SELECTED) ? new Finding(finding.path(), How.NOT_COVERED, reason)
+                : new Finding(finding.path(), How.REFUSED, reason).with(Traits.of(Traits.Flag.UNADVISED));
     }
 
     private Uses uses() {
@@ -141,8 +174,8 @@ public final class Analysis {
         }
         Stream<String> readers = classes.fields(bolt.type).stream().map(ClassInfo.Field::member).filter(field -> READERS.stream()
                 .anyMatch(reader -> classes.is(field.type(), reader))).map(Member::name);
-        Stream<String> changed = changedFields().stream().filter(Finding::canBeKept).map(Finding::path).filter(path -> !uses().resultCounters().contains(path));
-        return Stream.concat(changed, readers).distinct().sorted().toList();
+        Stream<String> state = changedFields().stream().filter(Finding::canBeKept).map(Finding::path).filter(path -> !uses().resultCounters().contains(path));
+        return Stream.concat(state, readers).distinct().sorted().toList();
     }
 
     /** The chain holds the objects from the bolt to the owner of the fields. */
@@ -152,28 +185,67 @@ public final class Analysis {
         for (ClassInfo.Field field : classes.fields(owner.type)) {
             String name = classes.key(owner.type, field.member());
             Role role = classes.role(field.member().type());
-            boolean assigned = owner.isAssigned(name, Phase.EXECUTE);
-            boolean changed = changes(chain, name, Phase.EXECUTE) || changes(chain, name, Phase.THREAD);
-            if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !changed || !assigned && isViewOfSibling(owner, name)) {
+            boolean changing = changes(chain, name, Phase.EXECUTE) || changes(chain, name, Phase.THREAD);
+            boolean view = changing && !owner.isAssigned(name, Phase.EXECUTE) && isViewOfSibling(owner, name);
+            if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !changing || view) {
                 continue;
             }
-            if (owner == bolt && assigned && isTemporary(name, field.member().type())) {
-                continue;
-            }
-            if (role != Role.TUPLE && !role.isState() || holdsOnlyTools(owner, name)) {
-                if (assigned && !heap.nullChecked.contains(owner.field(name))) {
-                    found.add(new Finding(prefix + name, How.REFUSED, "execute sets it up, and might not do so again once other fields are restored"));
-                }
-                continue;
-            }
-            Finding whole = judge(prefix + name, chain, field);
-            List<Finding> parts = assigned || whole.how() == How.NOT_COVERED ? List.of() : parts(whole.path(), chain, owner.targets(name));
-            boolean notWhole = !whole.canBeKept() || parts.stream().anyMatch(part -> part.how() != How.SNAPSHOT)
-                    || contents(chain, name).stream().anyMatch(o -> o.isFunction() || classes.role(o.type) != Role.DATA);
-            boolean divide = notWhole && !parts.isEmpty();
-            found.addAll(divide ? parts : List.of(whole));
+            Finding stateless = withoutState(prefix + name, owner, name, field);
+            places.put(prefix + name, new Guards.Place(field.member(), isStorableTool(chain, name, field)));
+            found.addAll(stateless == null ? wholeOrParts(prefix + name, chain, name, field) : List.of(stateless));
         }
         return found;
+    }
+
+    /** Returns the finding for a field that changes and yet holds no state, or else null. */
+    private Finding withoutState(String path, Instance owner, String name, ClassInfo.Field field) {
+        Role role = classes.role(field.member().type());
+        boolean assigned = owner.isAssigned(name, Phase.EXECUTE);
+        if (owner == bolt && assigned && isTemporary(name, field.member().type())) {
+            return new Finding(path, How.NOT_COVERED, TEMPORARY);
+        }
+        boolean tool = role != Role.TUPLE && !role.isState();
+        boolean onlyTools = tool || holdsOnlyTools(owner, name);
+        if (!onlyTools || holdsRules(owner, name, field)) {
+            return null;
+        } else if (assigned && !heap.nullChecked.contains(owner.field(name))) {
+            return new Finding(path, How.REFUSED, "execute sets it up, and might not do so again once other fields are restored");
+        }
+        return new Finding(path, How.NOT_COVERED, TOOLS);
+    }
+
+    /** A pattern is data that tuples may bring, unless it is compiled once at its first use. */
+    private boolean holdsRules(Instance owner, String name, ClassInfo.Field field) {
+        List<String> tools = heap.reach(owner.targets(name), null, object -> object != bolt).stream().map(object -> object.type)
+                .filter(type -> !classes.role(type).isState()).distinct().toList();
+        boolean lazy = field.member().type().equals(REGEX) && setUps.behind(field.member()) != null;
+        return tools.equals(List.of(REGEX)) && !lazy;
+    }
+
+    /** Recognizes a flag, and a tool of the JDK that Java serializes, such as a DecimalFormat. */
+    private boolean isStorableTool(List<Instance> chain, String name, ClassInfo.Field field) {
+        Set<Instance> objects = last(chain).targets(name);
+        Stream<String> types = objects.isEmpty() ? Stream.of(field.member().type()) : objects.stream().map(object -> object.type);
+        boolean simple = field.signature().matches("Z|.*Boolean;") || classes.role(field.member().type()) == Role.TOOL;
+        return simple && !changes(chain, name, Phase.THREAD) && types.allMatch(storedTypes::isSerializedByJdk);
+    }
+
+    private List<Finding> wholeOrParts(String path, List<Instance> chain, String name, ClassInfo.Field field) {
+        Instance owner = last(chain);
+        boolean fromScala = !owner.isAssigned(name, Phase.EXECUTE) && owner.targets(name).stream().anyMatch(o -> isChosenAtRunTime(o) && isOfScala(o));
+        Finding whole = judge(path, chain, field).with(Traits.NONE.andIf(fromScala || holdsOnlyTools(owner, name), Traits.Flag.NEWLY_SELECTED));
+        boolean indivisible = owner.isAssigned(name, Phase.EXECUTE) || whole.how() == How.NOT_COVERED;
+        List<Finding> parts = indivisible ? List.of() : parts(path, chain, owner.targets(name));
+        // Which paths are stored must not depend on the fields that releases up to 0.5.0 have passed over.
+        List<Finding> ofState = parts.stream().filter(part -> !part.reason().equals(TOOLS) && !part.has(Traits.Flag.NEWLY_SELECTED)).toList();
+        boolean notWhole = !whole.canBeKept() || ofState.stream().anyMatch(part -> part.how() != How.SNAPSHOT && !isNewlyByKey(part))
+                || contents(chain, name).stream().anyMatch(o -> o.isFunction() || classes.role(o.type) != Role.DATA);
+        return notWhole && !ofState.isEmpty() ? parts : List.of(whole);
+    }
+
+    /** Releases up to 0.5.0 have kept such a map in a snapshot, and so have stored its helper under the helper's path. */
+    private static boolean isNewlyByKey(Finding part) {
+        return part.isMap() && part.has(Traits.Flag.NEWLY_BY_KEY);
     }
 
     /** Returns the changed fields of a helper object, if it certainly has one class of the application. */
@@ -189,8 +261,22 @@ public final class Analysis {
 
     /** Returns how a field such as {@code service.totals} would be kept, whether or not it changes. */
     public Finding field(String path) {
+        List<String> guards = guardsOf(path);
         return locate(List.of(bolt), path).map(at -> judge(path, at.chain, at.field)).reduce(Analysis::worse)
+                .map(finding -> finding.with(new Traits(Set.of(), List.of(), List.of(), List.of(), guards)))
                 .orElse(new Finding(path, How.NOT_COVERED, "the byte code shows no such field"));
+    }
+
+    /** A named field must not need snapshots because judging all other fields takes too many steps. */
+    private List<String> guardsOf(String path) {
+        try {
+            return tooLarge ? List.of()
+                    : changedFields().stream().filter(finding -> finding.path().equals(path)).flatMap(finding -> finding.traits().guards().stream()).toList();
+        } catch (AnalysisException e) {
+            tooLarge = true;
+            heap.budget.add(READING_STEPS);
+            return List.of();
+        }
     }
 
     /** Returns why the declared type of a field rules it out, or null. Unlike what may flow into a field, this is certain. */
@@ -229,6 +315,15 @@ public final class Analysis {
     }
 
     private Finding judge(String path, List<Instance> chain, ClassInfo.Field field) {
+        Node node = last(chain).field(classes.key(last(chain).type, field.member()));
+        Finding finding = judgeContent(path, chain, field);
+        if (finding.how() == How.SNAPSHOT) {
+            finding = new Finding(path, How.SNAPSHOT, finding.reason() + storedTypes.remarkOnRestore(data(node.objects, chain)));
+        }
+        return finding.with(escapes.constants.of(path, chain, node));
+    }
+
+    private Finding judgeContent(String path, List<Instance> chain, ClassInfo.Field field) {
         Instance owner = last(chain);
         String name = classes.key(owner.type, field.member());
         Set<Instance> objects = owner.targets(name);
@@ -259,31 +354,7 @@ public final class Analysis {
         for (int i = 0; obstacle == null && i < chain.size() - 1; i++) {
             obstacle = chain.get(i).isAssigned(path.split("\\.")[i], Phase.EXECUTE) ? "execute replaces the object that holds it" : null;
         }
-        return obstacle == null ? judgeValues(path, owner, name, field) : new Finding(path, How.SNAPSHOT, obstacle);
-    }
-
-    /** Judges a map or a set that can be replaced. */
-    private Finding judgeValues(String path, Instance owner, String name, ClassInfo.Field field) {
-        Set<Instance> objects = owner.targets(name);
-        Instance first = objects.iterator().next();
-        String kind = first.type.contains("$") ? "concurrent set" : Member.simpleName(first.type);
-        boolean onlyEnums = objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream())
-                .allMatch(value -> classes.is(value.type, "java/lang/Enum"));
-        boolean declaredPlain = field.mentionedTypes().size() == 3 && classes.isValue(field.mentionedTypes().get(2)) && !field.signature().contains("[");
-        if (onlyEnums || declaredPlain || escapes.isSet(first)) {
-            return new Finding(path, How.COMPACT_MAP, "it is a plain " + kind + " of immutable values that nothing else refers to");
-        }
-        Escapes.Sharing sharing = escapes.sharing(owner, name);
-        String pin = escapes.pin(owner, name);
-        String what = "it is a plain " + kind + " of mutable values";
-        if (sharing == null) {
-            return pin == null ? new Finding(path, How.TRACKED_MAP, what + " that nothing else refers to")
-                    : new Finding(path, How.PINNED_MAP, what + ", which stay on the heap: " + pin);
-        } else if (sharing.obstacle() != null) {
-            return new Finding(path, How.SNAPSHOT, sharing.obstacle());
-        }
-        return pin == null ? new Finding(path, How.SHARED_MAP, what + ", which it shares only with " + sharing.others(), sharing.holders(), sharing.emitted())
-                : new Finding(path, How.SNAPSHOT, "it shares its values with " + sharing.others() + ", and " + pin);
+        return obstacle == null ? new MapJudge(escapes, owner, name, field).judge(path) : new Finding(path, How.SNAPSHOT, obstacle);
     }
 
     /** Returns why restoring a field might do harm or have no effect, or null. */
@@ -307,10 +378,19 @@ public final class Analysis {
         } else if (objects.stream().anyMatch(o -> o.type.equals("java/util/WeakHashMap"))) {
             return "it is a WeakHashMap, which may lose its entries at any time";
         } else if (!owner.isAssigned(name, Phase.EXECUTE)
-                && objects.stream().anyMatch(o -> o.origin != null && !classes.isConcrete(o.type) && !Containers.isContainer(o.type, classes))) {
+                && objects.stream().anyMatch(o -> isChosenAtRunTime(o) && !isOfScala(o))) {
             return "its class is chosen at run time";
         }
         return null;
+    }
+
+    private boolean isChosenAtRunTime(Instance object) {
+        return object.origin != null && !classes.isConcrete(object.type) && !Containers.isContainer(object.type, classes);
+    }
+
+    /** Java serializes Scala's collections, whatever class their factory has chosen. */
+    private static boolean isOfScala(Instance object) {
+        return object.type.startsWith("scala/collection/");
     }
 
     private String refusal(String type) {
@@ -360,10 +440,12 @@ public final class Analysis {
 
     private static Finding worse(Finding a, Finding b) {
         boolean conditional = a.isConditional() || b.isConditional();
-        if (conditional && a.isMap() && b.isMap() && !a.equals(b)) {
+        boolean alike = a.with(b.traits()).equals(b.with(a.traits()));
+        if (conditional && a.isMap() && b.isMap() && !alike) {
             return new Finding(a.path(), How.SNAPSHOT, "it may be one of several maps, whose values are shared");
         }
-        return a.how() == How.REFUSED || b.how() != How.REFUSED && a.how().compareTo(b.how()) >= 0 ? a : b;
+        boolean notMilder = b.how() != How.REFUSED && a.how().compareTo(b.how()) >= 0;
+        return a.how() == How.REFUSED || notMilder ? a.with(b.traits()) : b.with(a.traits());
     }
 
     private static Instance last(List<Instance> chain) {

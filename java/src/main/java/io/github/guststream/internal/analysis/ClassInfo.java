@@ -28,6 +28,9 @@ record ClassInfo(String name, int access, String parent, List<String> interfaces
         List<Statement> statements;
         /** Whether it compares a reference with a string constant. */
         boolean comparesStrings;
+        /** Whether it does arithmetic, compares by order, or has a constant other than null, 0, 1 and classes. */
+        boolean computes;
+        List<Jumps.Condition> conditions = List.of();
 
         Method(Member member, int access) {
             this.member = member;

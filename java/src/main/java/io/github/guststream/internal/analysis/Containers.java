@@ -21,8 +21,8 @@ final class Containers {
     private static final Pattern LIBRARY = Pattern.compile("java/util/(Map|Collection|Iterator)|.*/common/collect/(Multimap|Table)");
     private static final Pattern CHANGES = Pattern.compile("(add|put|set|remove|retain|replace|clear|compute|merge|offer|poll|push|pop|take|drain|sort|fill"
             + "|shuffle|swap|rotate|reverse|append|insert|delete|inc|incr|increment|decrement|accumulate|accept|combine|update|adjust|record|reset|roll|flip"
-            + "|forcePut"
-            + "|or(?!Else)|and|xor|getAnd|compareAnd|weakCompareAnd|lazySet|\\w+ThenReset|enqueue|dequeue|\\$plus\\$eq|\\$minus\\$eq)([A-Z].*)?");
+            + "|forcePut|or(?!Else)|and|xor"
+            + "|getAnd|compareAnd|weakCompareAnd|lazySet|\\w+ThenReset|enqueue|dequeue|getOrElseUpdate|(\\$plus|\\$minus)+\\$eq)([A-Z].*)?");
     /** These classes of Commons Collections add what {@code get} does not find. */
     private static final Pattern LAZY = Pattern.compile(".*/Lazy(Map|SortedMap|List)");
     private static final Pattern LOOKUPS = Pattern.compile("get|count|equals|deepEquals|hash.*|toString|compare(To)?|append|(is|non)Null|frequency"
@@ -106,7 +106,10 @@ final class Containers {
         String type = method.type();
         boolean stores = method.isConstructor() || changes(method) && !method.owner().equals("java/util/Optional");
         updateIndirectly(call);
-        if (stores || name.equals("get") && LAZY.matcher(receiver.type).matches()) {
+        boolean addsOnGet = name.equals("get") && LAZY.matcher(receiver.type).matches();
+        if (method.isConstructor()) {
+            receiver.initialize(Instance.ELEMENTS, call.phase());
+        } else if (stores || addsOnGet) {
             receiver.write(Instance.ELEMENTS, call.phase());
         }
         if (method.isConstructor() && !Classes.isJdk(method.owner()) && !method.owner().equals("org/apache/storm/tuple/Values")) {

@@ -10,17 +10,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Decides whether the map or the set in a field may be replaced by another object, and its values by copies, without the bolt noticing. */
 final class Escapes {
     static final String CONCURRENT_MAP = "java/util/concurrent/ConcurrentHashMap";
-
     private static final String KEY_SET = CONCURRENT_MAP + "$KeySetView";
+
     private static final Set<String> REPLACEABLE = Set.of("java/util/HashMap", "java/util/HashSet", CONCURRENT_MAP, KEY_SET);
     /** The JDK gives a subclass no way to implement these methods of a ConcurrentHashMap, or they run in other threads. */
     private static final Pattern BULK = Pattern.compile("(search|reduce|forEach[A-Z]).*");
-    private static final Member EQUALS = Member.of(Classes.OBJECT, "equals", "(Ljava/lang/Object;)Z");
 
     /** The obstacle is null if the values may be kept by key on the conditions of a {@link Finding}. */
     record Sharing(String obstacle, List<String> holders, boolean emitted) {
@@ -30,15 +30,19 @@ final class Escapes {
         }
     }
 
-    private final Heap heap;
+    final Heap heap;
+    final Instance bolt;
+    final Constants constants;
     private final Classes classes;
-    private final Instance bolt;
+    private final Gauges gauges;
     private final Unseen unseen;
 
     Escapes(Heap heap, Instance bolt) {
         this.heap = heap;
         this.bolt = bolt;
         classes = heap.classes;
+        constants = new Constants(heap, bolt);
+        gauges = new Gauges(classes);
         unseen = new Unseen(heap, bolt);
     }
 
@@ -57,14 +61,37 @@ final class Escapes {
         if (obstacle != null) {
             return obstacle;
         }
-        if (Stream.of(Phase.EXECUTE, Phase.INIT_STATE, Phase.THREAD).anyMatch(phase -> owner.isAssigned(name, phase))) {
+        if (owner.isAssigned(name, Phase.INIT_STATE) || owner.isAssigned(name, Phase.THREAD)) {
             return "the bolt assigns another " + noun + " to it after prepare";
+        }
+        boolean usedOutside = isWatched(field) || field.objects.stream().anyMatch(object -> object.usedByThread);
+        if (usedOutside && owner.isAssigned(name, Phase.EXECUTE)) {
+            return "the bolt assigns another " + noun + " to it, while a gauge or a thread may use the previous one";
         }
         String how = escape(field.objects, field, false);
         if (how != null) {
             return "the " + noun + " or a view of it is " + how;
         }
         return noun.equals("map") && !Collections.disjoint(mutableParts(field), field.objects) ? "its values refer to the map" : null;
+    }
+
+    /** Reports whether a gauge refers to the map in a field, and reads only its size. */
+    boolean isWatched(Node field) {
+        return heap.escapes.keySet().stream().anyMatch(way -> heap.escapes.get(way).objects.stream()
+                .anyMatch(gauge -> gauges.readsOnlySizes(way, gauge) && reaches(List.of(gauge), field, field.objects)));
+    }
+
+    /** Reports whether some objects escape in one way. A gauge that reads only the size of the map in a field does not count. */
+    private boolean escapesBy(String way, Node field, Set<Instance> objects) {
+        List<Instance> given = heap.escapes.get(way).objects.stream().filter(object -> !isGaugeOf(field, way, object)).toList();
+        // Kryo follows every field of an emitted object, and so would meet the replacement.
+        return reaches(given, way.equals(Heap.EMITTED) ? null : field, objects);
+    }
+
+    /** The worker can show a size only in the map itself, and not in a view of it. */
+    private boolean isGaugeOf(Node field, String way, Instance object) {
+        return gauges.readsOnlySizes(way, object) && object.fields.values().stream().filter(held -> held != field).flatMap(held -> held.objects.stream())
+                .allMatch(held -> field.objects.contains(held) || !reaches(List.of(held), field, field.objects));
     }
 
     /** Returns what else refers to the values of a map that has no {@link #obstacle}, or null if nothing does. */
@@ -77,7 +104,7 @@ final class Escapes {
         List<String> holders = bolt.fields.keySet().stream().filter(other -> holds(bolt, other, mutable, field, true)).toList();
         boolean emitted = heap.escapes.containsKey(Heap.EMITTED) && reaches(heap.escapes.get(Heap.EMITTED), null, mutable);
         boolean elsewhere = heap.statics.fields.keySet().stream().anyMatch(other -> holds(heap.statics, other, mutable, field, true))
-                || heap.escapes.keySet().stream().anyMatch(way -> !way.equals(Heap.EMITTED) && reaches(heap.escapes.get(way), field, mutable));
+                || heap.escapes.keySet().stream().anyMatch(way -> !way.equals(Heap.EMITTED) && escapesBy(way, field, mutable));
         // A receiver may know a value only by a superclass, whose methods do not show what the value's own do.
         boolean disguised = emitted && mutable.stream().anyMatch(this::hasSuperclass);
         boolean tolerable = !elsewhere && !disguised && holders.stream().allMatch(holder -> holdsWholeValues(bolt.field(holder), field, mutable));
@@ -104,8 +131,6 @@ final class Escapes {
             return classes.isConcrete(object.type) ? "it is a " + Member.simpleName(object.type) + " and not " + plain : "it is not " + plain;
         } else if (!object.targets(Instance.BASE).isEmpty()) {
             return "it is a view of a map";
-        } else if (isSet(object) && object.targets(Instance.ELEMENTS).stream().anyMatch(this::isCompound)) {
-            return "its elements are not strings, numbers or enums";
         } else if (object.type.startsWith(CONCURRENT_MAP)) {
             return obstacleOfConcurrent(object, declared);
         }
@@ -155,7 +180,7 @@ final class Escapes {
         if (viewsOf(parts.stream().filter(this::isSet).toList()).anyMatch(view -> !view.writes.isEmpty())) {
             return "the bolt changes the sets in them through an iterator or a view";
         }
-        parts.removeIf(part -> !isImmutable(part) || hasEquals(part));
+        parts.removeIf(part -> !isImmutable(part) || !Equality.isIdentity(classes, part.type));
         String holder = holder(parts, field, true);
         return holder == null ? null : "a part of them that has no method equals is " + holder;
     }
@@ -175,9 +200,17 @@ final class Escapes {
         return part.writes.isEmpty() ? null : "the bolt changes a part of them that it has not created, such as a value of a tuple";
     }
 
-    /** Returns the values of the maps in a field, and all that they hold. */
-    private Set<Instance> parts(Node field) {
-        return heap.reach(values(field), null, object -> object != bolt && classes.role(object.type) != Role.LOGGER);
+    /** Returns the values of the maps in a field, and all that they hold. The constants among them are no parts, because they are never copied. */
+    Set<Instance> parts(Node field) {
+        Set<Instance> fixed = constants.fixedOutside(field);
+        return heap.reach(values(field), null, object -> object != bolt && classes.role(object.type) != Role.LOGGER && !fixed.contains(object));
+    }
+
+    /** Returns the constants that the maps in a field or their parts refer to directly. */
+    Set<Instance> fixedParts(Node field) {
+        Set<Instance> fixed = constants.fixedOutside(field);
+        return heap.reach(field.objects, null, object -> object != bolt && !fixed.contains(object)).stream().flatMap(part -> part.fields.values().stream())
+                .flatMap(held -> held.objects.stream()).filter(fixed::contains).collect(Collectors.toSet());
     }
 
     private Set<Instance> mutableParts(Node field) {
@@ -190,12 +223,12 @@ final class Escapes {
         return field.objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream()).toList();
     }
 
-    private Set<Member> callsOn(Instance object) {
+    Set<Member> callsOn(Instance object) {
         return heap.containerCalls.getOrDefault(object, Set.of());
     }
 
     /** Returns the views of some objects, and the views of those. */
-    private Stream<Instance> viewsOf(Collection<Instance> bases) {
+    Stream<Instance> viewsOf(Collection<Instance> bases) {
         Set<Instance> views = new LinkedHashSet<>();
         for (int before = -1; views.size() > before;) {
             before = views.size();
@@ -214,12 +247,10 @@ final class Escapes {
         if (holder != null) {
             return holder;
         }
-        // Kryo follows every field of an emitted object, and so would meet the replacement.
-        return heap.escapes.keySet().stream().filter(how -> reaches(heap.escapes.get(how), how.equals(Heap.EMITTED) ? null : field, objects))
-                .findFirst().orElse(null);
+        return heap.escapes.keySet().stream().filter(way -> escapesBy(way, field, objects)).findFirst().orElse(null);
     }
 
-    private String holder(Set<Instance> objects, Node field, boolean skipTemporaries) {
+    String holder(Set<Instance> objects, Node field, boolean skipTemporaries) {
         for (Instance holder : List.of(bolt, heap.statics)) {
             for (String other : holder.fields.keySet()) {
                 if (holds(holder, other, objects, field, skipTemporaries)) {
@@ -238,24 +269,18 @@ final class Escapes {
     }
 
     private boolean reaches(Node from, Node without, Set<Instance> objects) {
-        return !objects.isEmpty() && !Collections.disjoint(heap.reach(from.objects, without, object -> object != bolt), objects);
+        return reaches(from.objects, without, objects);
     }
 
-    private boolean isPlain(Instance object) {
+    private boolean reaches(Collection<Instance> from, Node without, Set<Instance> objects) {
+        return !objects.isEmpty() && !Collections.disjoint(heap.reach(from, without, object -> object != bolt), objects);
+    }
+
+    boolean isPlain(Instance object) {
         return classes.is(object.type, "java/lang/Enum") || object.type.equals("java/lang/Number") || object.type.equals(Instance.NANO_TIME);
     }
 
-    /** Reports whether an object is certainly none of those that can be found by their bytes. */
-    private boolean isCompound(Instance object) {
-        return !isPlain(object) && !object.type.equals(Classes.OBJECT) && classes.isConcrete(object.type);
-    }
-
-    private boolean hasEquals(Instance object) {
-        ClassInfo.Method equals = classes.resolve(object.type, EQUALS);
-        return equals != null && !equals.member.owner().equals(Classes.OBJECT);
-    }
-
-    private boolean isImmutable(Instance object) {
+    boolean isImmutable(Instance object) {
         if (isPlain(object)) {
             return true;
         } else if (Classes.isJdk(object.type) || !classes.isConcrete(object.type)) {

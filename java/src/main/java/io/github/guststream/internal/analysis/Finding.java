@@ -5,12 +5,16 @@ package io.github.guststream.internal.analysis;
 import java.util.List;
 
 /**
- * How a field would be kept, and why. The last two components are conditions, without which a shared map needs snapshots.
+ * How a field would be kept, and why. The holders and {@code emitted} are conditions, without which a shared map needs snapshots.
  *
  * @param holders the other fields that refer to its values, which must be kept in the snapshot
  * @param emitted whether its values are emitted, so that no bolt which gets them may change them
  */
-public record Finding(String path, How how, String reason, List<String> holders, boolean emitted) {
+public record Finding(String path, How how, String reason, List<String> holders, boolean emitted, Traits traits) {
+    /** These are reasons why entries stay on the heap, which both the analysis and the worker give. */
+    public static final String NUMBERED_KEYS = "their keys are very long, can change, or are not compared by exactly their fields";
+    public static final String COMPARED = "the bolt may compare their strings or numbers with ==";
+
     /** The ways to keep a field, and the reasons not to. A set counts as a compact map. */
     public enum How {
         COMPACT_MAP, TRACKED_MAP,
@@ -28,13 +32,23 @@ public record Finding(String path, How how, String reason, List<String> holders,
     }
 
     public Finding(String path, How how, String reason) {
-        this(path, how, reason, List.of(), false);
+        this(path, how, reason, List.of(), false, Traits.NONE);
+    }
+
+    /** Returns the finding with further traits. */
+    public Finding with(Traits more) {
+        return new Finding(path, how, reason, holders, emitted, traits.and(more));
+    }
+
+    public boolean has(Traits.Flag flag) {
+        return traits.flags().contains(flag);
     }
 
     /** Returns the finding that holds if exactly some fields are kept. */
     public Finding among(List<Finding> kept) {
         return holders.stream().filter(holder -> kept.stream().noneMatch(other -> other.path.equals(holder) && other.how == How.SNAPSHOT)).findFirst()
                 .map(holder -> new Finding(path, How.SNAPSHOT, "its values are also held by the field " + holder + ", which is not kept as a snapshot"))
+                .map(snapshot -> snapshot.with(traits))
                 .orElse(this);
     }
 

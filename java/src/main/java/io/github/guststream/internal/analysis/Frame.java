@@ -48,6 +48,7 @@ final class Frame {
     Instance create(Object site, String type) {
         Instance object = heap.at(place(site), type);
         object.depth = Math.min(context.receiver.depth + 1, MAX_DEPTH);
+        object.createdLater = context.phase != Phase.SETUP;
         return object;
     }
 }

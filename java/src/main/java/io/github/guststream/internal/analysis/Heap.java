@@ -40,6 +40,7 @@ final class Heap {
     final Set<Object> input = new HashSet<>();
     /** The calls that {@link Containers} has stood in for, by their receivers. */
     final Map<Instance, Set<Member>> containerCalls = new LinkedHashMap<>();
+    final Comparisons comparisons;
     boolean executeStartsThread;
 
     private final Map<List<Object>, Instance> objects = new HashMap<>();
@@ -49,6 +50,7 @@ final class Heap {
         this.classes = classes;
         this.budget = budget;
         statics = new Instance(this, Classes.OBJECT, new TreeMap<>());
+        comparisons = new Comparisons(this);
     }
 
     void later(Runnable step) {

@@ -35,6 +35,10 @@ final class Instance {
     /** Whether its methods have been followed as those of a callback. */
     boolean calledBack;
     boolean usedByThread;
+    /** Whether it is known to be created after {@code prepare}. */
+    boolean createdLater;
+    /** Whether code other than its constructor changes it after {@code prepare}. */
+    boolean changedLater;
     /** Whether the code casts it to ConcurrentHashMap or to the class of its key set. */
     boolean castToConcurrentClass;
     /** One of its methods that is called and not analysed, or null. */
@@ -75,6 +79,12 @@ final class Instance {
     }
 
     void write(String name, Phase phase) {
+        changedLater |= phase != Phase.SETUP;
+        initialize(name, phase);
+    }
+
+    /** Records a write by its own constructor. */
+    void initialize(String name, Phase phase) {
         if (writes.computeIfAbsent(name, unused -> EnumSet.noneOf(Phase.class)).add(phase) && fields.containsKey(BASE)) {
             field(BASE).each(base -> base.write(name, phase));
         }

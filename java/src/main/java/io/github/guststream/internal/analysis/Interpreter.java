@@ -121,12 +121,16 @@ final class Interpreter {
                 for (int dimension = 0; dimension < Math.max(1, in.size()) && !classes.isValue(member.type()); dimension++) {
                     Instance object = frame.create(statement.result(), member.type().substring(dimension));
                     holder.add(object);
+                    if (object.type.equals("java/util/IdentityHashMap") && isOwn(frame)) {
+                        heap.comparisons.add(object);
+                    }
                     holder = in.isEmpty() ? null : object.elements();
                 }
             }
             case CAST -> in.get(0).each(object -> out.add(heap.cast(object, member.type())));
             case LOAD -> in.get(0).each(object -> load(object, classes.key(object.type, member), statement, out));
-            case STORE -> in.get(0).each(object -> store(object, classes.key(object.type, member), in.get(in.size() - 1), phase));
+            case STORE -> in.get(0).each(object -> store(object, classes.key(object.type, member), in.get(in.size() - 1), frame,
+                    statement.result().fillsNewArray));
             case LOAD_STATIC -> {
                 if (classes.isOwn(member.owner())) {
                     load(heap.statics, initialize(member), statement, out);
@@ -138,7 +142,7 @@ final class Interpreter {
             }
             case STORE_STATIC -> {
                 if (classes.isOwn(member.owner())) {
-                    store(heap.statics, initialize(member), in.get(0), phase);
+                    store(heap.statics, initialize(member), in.get(0), frame, false);
                 } else {
                     in.get(0).flowTo(heap.escape("held by the static field " + member));
                     foreign.inspect(member, in.get(0));
@@ -152,11 +156,21 @@ final class Interpreter {
             }
             case RETURN -> in.get(0).flowTo(frame.result);
             case THROW -> in.get(0).flowTo(heap.escape("thrown in an exception"));
+            case COMPARE -> {
+                // The method equals compares by identity only as a shortcut.
+                if (isOwn(frame) && !member.name().equals("equals")) {
+                    heap.comparisons.add(statement, in);
+                }
+            }
             default -> {
                 int first = statement.kind() == Kind.CALL_STATIC ? 0 : 1;
                 call(statement.kind(), new Call(frame, statement.result(), phase, member, in.subList(first, in.size()), out, 0), first == 0 ? null : in.get(0));
             }
         }
+    }
+
+    private boolean isOwn(Frame frame) {
+        return classes.isOwn(frame.context.method().member.owner());
     }
 
     /** Analyses the initializer of a static field's class, and returns the field's name in {@link Heap#statics}. */
@@ -191,8 +205,13 @@ final class Interpreter {
         });
     }
 
-    private static void store(Instance object, String key, Node value, Phase phase) {
-        object.write(key, phase);
+    private static void store(Instance object, String key, Node value, Frame frame, boolean fillsNewArray) {
+        boolean constructs = frame.context.method().member.isConstructor() && frame.context.receiver() == object;
+        if (constructs || fillsNewArray) {
+            object.initialize(key, frame.context.phase());
+        } else {
+            object.write(key, frame.context.phase());
+        }
         value.flowTo(object.field(key));
     }
 
@@ -242,6 +261,10 @@ final class Interpreter {
         ClassInfo.Method target = classes.resolve(type, call.method());
         if (receiver != null) {
             receiver.usedByThread |= call.phase() == Phase.THREAD;
+            // Scala's traits forward a call so often that its effect lies beyond the depth to which libraries are followed.
+            if (receiver.type.startsWith("scala/collection/mutable/") && Containers.changes(call.method())) {
+                receiver.write(Instance.ELEMENTS, call.phase());
+            }
             if (receiver.lambda != null && target == null) {
                 callLambda(call, receiver);
                 return;

@@ -36,6 +36,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     private final Map<Label, Block> labels = new HashMap<>();
     private final List<Label[]> tryBlocks = new ArrayList<>();
     private final List<Block> handlers = new ArrayList<>();
+    private final Jumps jumps = new Jumps();
     private Block block = new Block();
     /** Blocks share these sets, so they are never changed. */
     private Set<Member> assigned = Set.of();
@@ -45,6 +46,8 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     MethodParser(int api, ClassInfo.Method method) {
         super(api);
         this.method = method;
+        text.type = "java/lang/String";
+        text.constant = true;
     }
 
     @Override
@@ -52,6 +55,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
         int slot = 0;
         for (String type : operandTypes(!method.isStatic(), method.member.parameters())) {
             Variable parameter = new Variable();
+            parameter.type = slot == 0 && !method.isStatic() ? method.member.owner() : type;
             method.parameters.add(parameter);
             block.slots.put(slot, parameter);
             slot += Member.words(type);
@@ -61,6 +65,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     @Override
     public void visitMaxs(int maxStack, int maxLocals) {
         method.statements = understood ? statements : null;
+        method.conditions = jumps.conditions(statements);
     }
 
     @Override
@@ -70,6 +75,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitLabel(Label label) {
+        jumps.label(label, statements.size());
         if (fallsThrough) {
             leaveFor(blockAt(label));
         }
@@ -118,13 +124,17 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     @Override
     public void visitJumpInsn(int opcode, Label label) {
         understood &= opcode != JSR;
+        method.computes |= opcode >= IFLT && opcode <= IFLE;
+        method.computes |= opcode >= IF_ICMPLT && opcode <= IF_ICMPLE;
         if (opcode == IFNULL || opcode == IFNONNULL) {
             pop().comparedWithNull = true;
         } else if (opcode == IF_ACMPEQ || opcode == IF_ACMPNE) {
-            method.comparesStrings |= List.of(pop(), pop()).contains(text);
+            add(Kind.COMPARE, method.member, List.of(Classes.OBJECT, Classes.OBJECT), "V");
+            method.comparesStrings |= statements.get(statements.size() - 1).operands().contains(text);
         } else if (opcode != GOTO) {
             replace(opcode >= IF_ICMPEQ ? 2 : 1, 0);
         }
+        jumps.jump(label, opcode != GOTO, statements.size());
         leaveFor(blockAt(label));
         fallsThrough = opcode != GOTO;
         split();
@@ -137,6 +147,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitLookupSwitchInsn(Label other, int[] keys, Label[] cases) {
+        method.computes = true;
         pop();
         Arrays.stream(cases).forEach(label -> leaveFor(blockAt(label)));
         visitJumpInsn(GOTO, other);
@@ -166,7 +177,18 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     }
 
     @Override
+    public void visitIincInsn(int slot, int increment) {
+        method.computes = true;
+    }
+
+    @Override
     public void visitInsn(int opcode) {
+        method.computes |= opcode == ICONST_M1;
+        method.computes |= opcode >= ICONST_2 && opcode <= DCONST_1;
+        method.computes |= opcode >= IADD && opcode <= DCMPG && opcode != LCMP;
+        if (opcode >= IRETURN && opcode <= RETURN) {
+            jumps.exit(statements.size());
+        }
         switch (opcode) {
             case NOP, INEG, LNEG, FNEG, DNEG -> replace(0, 0);
             case LCONST_0, LCONST_1, DCONST_0, DCONST_1 -> replace(0, 2);
@@ -197,6 +219,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitIntInsn(int opcode, int operand) {
+        method.computes = true;
         if (opcode == NEWARRAY) {
             visitMultiANewArrayInsn("[" + "ZCFDBSIJ".charAt(operand - T_BOOLEAN), 1);
         } else {
@@ -206,6 +229,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitLdcInsn(Object constant) {
+        method.computes |= constant instanceof String || constant instanceof Number;
         if (constant instanceof String) {
             stack.add(text);
         } else {
@@ -293,8 +317,16 @@ final class MethodParser extends MethodVisitor implements Opcodes {
             operands[i] = pop();
         }
         Variable result = new Variable();
+        result.type = resultType;
+        result.producer = kind.name().startsWith("CALL") ? member.owner() : null;
+        result.fillsNewArray = kind == Kind.STORE && member == ELEMENT && isOnTop(operands[0]);
+        result.constant = kind == Kind.LOAD_STATIC;
         statements.add(new Statement(kind, member, List.of(operands), result, null));
         stack.addAll(Collections.nCopies(Member.words(resultType), Member.isPrimitive(resultType) ? nothing : result));
+    }
+
+    private boolean isOnTop(Variable variable) {
+        return !stack.isEmpty() && stack.get(stack.size() - 1) == variable;
     }
 
     private void duplicate(int words, int below) {

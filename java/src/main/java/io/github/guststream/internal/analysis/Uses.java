@@ -37,12 +37,12 @@ record Uses(Set<String> statistics, Set<String> unread, Set<String> clockReading
         boolean byKey = finding.isMap() && !finding.isConditional();
         Finding.How how = byKey ? Finding.How.MAP_LEFT_OUT : finding.canBeKept() ? Finding.How.LEFT_OUT : Finding.How.NOT_COVERED;
         if (statistics.contains(field)) {
-            return new Finding(finding.path(), how, "it reaches only logs and metrics");
+            return new Finding(finding.path(), how, "it reaches only logs and metrics").with(finding.traits());
         }
         if (unread.contains(finding.path())) {
-            return new Finding(finding.path(), how, "it is a counter that nothing reads");
+            return new Finding(finding.path(), how, "it is a counter that nothing reads").with(finding.traits());
         }
-        return clockReadings.contains(finding.path()) ? new Finding(finding.path(), how, CLOCK) : finding;
+        return clockReadings.contains(finding.path()) ? new Finding(finding.path(), how, CLOCK).with(finding.traits()) : finding;
     }
 
     private static Uses of(Flows flows) {

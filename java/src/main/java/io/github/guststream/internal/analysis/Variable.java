@@ -23,6 +23,14 @@ final class Variable {
         Set<Member> assigned;
     }
 
+    /** The declared type of a parameter or a result, or null. */
+    String type;
+    /** The class whose method has returned it, or null. */
+    String producer;
+    /** Whether it is a string constant or is read from a static field. */
+    boolean constant;
+    /** Whether it is the result of a store into an array that the stack still holds, as an initializer's stores are. */
+    boolean fillsNewArray;
     boolean comparedWithNull;
     /** Whether it is read from a field that the same call has certainly assigned. */
     boolean justAssigned;

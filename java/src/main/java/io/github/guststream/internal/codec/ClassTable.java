@@ -29,6 +29,11 @@ final class ClassTable {
     private final Map<Layout, Long> written = new IdentityHashMap<>();
     private final Map<Long, Stored> resolved = new HashMap<>();
     private boolean changed;
+    /** Values come in runs of one class. */
+    private Layout lastWritten;
+    private long lastWrittenId;
+    private Stored lastResolved;
+    private long lastResolvedId;
 
     /** A stored class, with today's field for each stored one. */
     record Stored(Layout layout, Field[] fields) {}
@@ -50,6 +55,9 @@ final class ClassTable {
 
     /** Enters a class as it is today, and returns the number by which values refer to it. */
     long idOf(Layout layout) {
+        if (layout == lastWritten) {
+            return lastWrittenId;
+        }
         Long id = written.get(layout);
         if (id == null) {
             StringBuilder line = new StringBuilder(layout.type.getName());
@@ -58,6 +66,8 @@ final class ClassTable {
             changed |= lines.put(id, line.toString()) == null;
             written.put(layout, id);
         }
+        lastWritten = layout;
+        lastWrittenId = id;
         return id;
     }
 
@@ -90,6 +100,9 @@ final class ClassTable {
 
     /** Finds today's class for a stored one. It may have more fields, but must have all stored ones with the same types. */
     Stored resolve(long id) {
+        if (lastResolved != null && id == lastResolvedId) {
+            return lastResolved;
+        }
         Stored stored = resolved.get(id);
         if (stored == null) {
             if (!lines.containsKey(id)) {
@@ -98,6 +111,8 @@ final class ClassTable {
             stored = match(lines.get(id).split("\t"));
             resolved.put(id, stored);
         }
+        lastResolved = stored;
+        lastResolvedId = id;
         return stored;
     }
 

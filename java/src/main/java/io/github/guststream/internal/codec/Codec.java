@@ -16,6 +16,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -43,6 +44,10 @@ public final class Codec {
     private Numbering snapshotObjects = new Numbering();
     private Layout lastLayout = Layout.of(Object.class);
     private Substitution substitution;
+    /** The classes of the objects that are never left in a serialization stream, because one has turned out to be elsewhere in its graph too. */
+    private final Set<Class<?>> takenBack = new HashSet<>();
+    private Predicate<Object> claimed = object -> false;
+    private boolean storesBasesOfSublists;
 
     /** Creates a codec for values that stand alone. The table of classes is null for a new state. */
     public Codec(byte[] classes) {
@@ -67,8 +72,7 @@ public final class Codec {
         if (value instanceof String || value instanceof Integer || value instanceof Long || value == null || value instanceof Enum<?>) {
             return true;
         }
-        Layout layout = Layout.of(value.getClass());
-        return layout.immutable && (layout.value != null || Layout.isScalar(layout.type));
+        return PlainData.isKey(value.getClass());
     }
 
     /** Reports whether a value's class shows that it can never change. */
@@ -99,14 +103,31 @@ public final class Codec {
         return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.root(value, 0), GraphReader::value));
     }
 
+    /** Reports whether a mutable value is one object of plain data that can refer to no other mutable one. */
+    public boolean isFlat(Object value) {
+        return layoutOf(value.getClass()).flat;
+    }
+
+    /** Is like {@link #encode(Object)} for a value that {@link #isFlat}, but shows it to no visitor. */
+    public byte[] encodeFlat(Object value) {
+        Layout layout = layoutOf(value.getClass());
+        out.clear();
+        footprint.reset();
+        footprint.weigh(value, layout);
+        Flat.write(value, layout, classTable, out);
+        return out.take();
+    }
+
+    /** Sets what recognizes the objects that the visitor must see even inside an object that Java serializes. */
+    public void onClaim(Predicate<Object> isClaimed) {
+        claimed = isClaimed;
+    }
+
     /** Encodes a key after a byte that says what it belongs to. */
     public byte[] encode(int prefix, Object key) {
         out.clear();
-        if (out.put(prefix).scalar(key)) {
-            return out.take();
-        }
-        byte[] bytes = encode(key);
-        return out.put(prefix).raw(bytes).take();
+        KeyWriter.write(key, this, out.put(prefix));
+        return out.take();
     }
 
     public Object decode(byte[] bytes) {
@@ -117,7 +138,8 @@ public final class Codec {
     public Object decode(byte[] bytes, int offset) {
         Input in = new Input(bytes, offset);
         if (!in.atScalar()) {
-            return withEnoughStack(() -> new GraphReader(this, new Input(bytes, offset), false).value());
+            Object flat = Flat.read(in, classTable, originals);
+            return flat != null ? flat : withEnoughStack(() -> new GraphReader(this, new Input(bytes, offset), false).value());
         }
         Object value = originals.scalar(in.scalar());
         in.expectEnd();
@@ -224,7 +246,7 @@ public final class Codec {
         return bytes;
     }
 
-    /** Writes a graph to an empty output, and begins again whenever a transient field must be left out. */
+    /** Writes a graph to an empty output, and begins again whenever the writer has learned that it must write something differently. */
     private GraphWriter attempt(GraphWriter.Mode mode, Output to, Numbering numbers, Consumer<GraphWriter> root) {
         while (true) {
             GraphWriter writer = new GraphWriter(this, to, mode, numbers);
@@ -261,6 +283,11 @@ public final class Codec {
     }
 
     Object resolve(Object decoded) {
+        if (decoded instanceof StoredView view) {
+            return view.rebuild();
+        } else if (decoded instanceof StoredLambda lambda) {
+            return lambda.rebuild();
+        }
         return substitution == null ? decoded : substitution.resolve((Record) decoded);
     }
 
@@ -282,6 +309,22 @@ public final class Codec {
 
     void visit(Object mutable) {
         visitor.accept(mutable);
+    }
+
+    boolean takesBack(Object part) {
+        return takenBack.contains(part.getClass()) || originals.fixtures().has(part) || claimed.test(part);
+    }
+
+    void takeBack(Class<?> type) {
+        takenBack.add(type);
+    }
+
+    boolean storesBasesOfSublists() {
+        return storesBasesOfSublists;
+    }
+
+    void storeBasesOfSublists() {
+        storesBasesOfSublists = true;
     }
 
     boolean isVerified(Layout layout) {

@@ -3,6 +3,7 @@
 package io.github.guststream.internal.codec;
 
 import java.lang.reflect.Array;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** What the encoding of the last value has shown of it: about how much heap it takes, and whether a decoded copy could take its place. */
@@ -15,6 +16,8 @@ public final class Footprint {
     private Consumer<Object> parts = part -> { };
     private long bytes;
     private String loss;
+    private String unlisted;
+    private Set<String> named = Set.of();
 
     Footprint() {}
 
@@ -23,12 +26,22 @@ public final class Footprint {
         parts = listener;
     }
 
+    /** Sets the classes whose objects are plain data only if they have a name, because the program can tell them from copies. */
+    public void requireNames(Set<String> classNames) {
+        named = classNames;
+    }
+
+    /** Returns what the value holds that is not {@link PlainData}, or null. */
+    public String unlisted() {
+        return unlisted;
+    }
+
     /** Returns the estimated heap, without the characters of strings. */
     public long bytes() {
         return bytes;
     }
 
-    /** Returns what the value holds that a decoded copy may lack, or null. */
+    /** Returns what the value holds that the encoding could not see into, or null. */
     public String loss() {
         return loss;
     }
@@ -36,15 +49,22 @@ public final class Footprint {
     void reset() {
         bytes = 0;
         loss = null;
+        unlisted = null;
     }
 
-    void object(Object value, Layout layout) {
+    void weigh(Object value, Layout layout) {
         bytes += OBJECT + (long) FIELD * layout.fields.length;
         if (layout.form == Layout.Form.PRIMITIVES) {
             bytes += value instanceof byte[] ? 0 : (long) Long.BYTES * Array.getLength(value);
         }
-        if (layout.value == ValueType.BYTE_BUFFER) {
-            lose("a ByteBuffer, which may share its array");
+    }
+
+    void object(Object value, Layout layout) {
+        weigh(value, layout);
+        if (!layout.plain) {
+            unlist(PlainData.describe(layout.type.getTypeName()));
+        } else if (!named.isEmpty() && named.contains(layout.type.getName())) {
+            unlist("a " + layout.type.getName() + ", which the bolt can tell from a copy");
         }
         if (layout.hasIdentity) {
             parts.accept(value);
@@ -57,5 +77,10 @@ public final class Footprint {
 
     void lose(String what) {
         loss = what;
+        unlisted = what;
+    }
+
+    void unlist(String what) {
+        unlisted = unlisted == null ? what : unlisted;
     }
 }

@@ -145,12 +145,30 @@ final class GraphReader {
             case Tag.CONSTANT -> constant(ClassTable.load(in.string()), in.string());
             case Tag.MARK -> mark(codec.originals().named(in.fixed(Long.BYTES)));
             case Tag.REFERENCE -> reference(Math.toIntExact(in.unsigned()));
-            case Tag.ORIGINAL -> {
-                Object original = codec.originals().named(in.fixed(Long.BYTES));
-                yield object(in.next(), restoring ? original : null);
-            }
+            case Tag.ORIGINAL -> original(in.fixed(Long.BYTES));
             default -> object(tag, null);
         };
+    }
+
+    /** One of the {@link Fixtures} takes the place of its decoded copy, unless it changes and so is restored like the other originals. */
+    private Object original(long name) {
+        Fixtures fixtures = codec.originals().fixtures();
+        Object fixture = fixtures.named(name);
+        if (fixture == null || fixtures.changes(fixture)) {
+            Object value = object(in.next(), restoring ? codec.originals().named(name) : null);
+            if (fixture == null) {
+                fixtures.noteCopy(name, value);
+            }
+            return value;
+        }
+        int number = objects.size();
+        Object copy = object(in.next(), null);
+        if (copy.getClass() != fixture.getClass()) {
+            fixtures.noteCopy(name, copy);
+            return copy;
+        }
+        objects.set(number, fixture);
+        return fixture;
     }
 
     /** Passes over a value. What only Java's serialization can take apart is read in full. */
@@ -269,6 +287,7 @@ final class GraphReader {
         boolean incomplete = cycles != before || order instanceof Comparator<?> && depth == 0;
         Object container = isA(original, type.type()) ? original : type.create(order);
         objects.set(number, container);
+        int cyclesAtStart = cycles;
         List<Object> content = new ArrayList<>();
         for (int left = in.count(); left > 0; left--) {
             before = cycles;
@@ -287,7 +306,8 @@ final class GraphReader {
         } else {
             Filling.fill(container, content);
         }
-        return container;
+        boolean replaceable = cycles == cyclesAtStart && container != original && codec.originals().hasBolt();
+        return replaceable ? HashOrder.restore(type, container, content) : container;
     }
 
     // A record's constructor or the hash code of an enclosing key may look at the container before the graph is complete.
@@ -322,6 +342,12 @@ final class GraphReader {
     }
 
     private Object byConstructor(ClassTable.Stored stored) {
+        boolean unchanged = Arrays.equals(stored.fields(), stored.layout().fields);
+        if (unchanged && codec.originals().hasBolt() && Internals.areOpen()) {
+            Object[] values = new Object[stored.fields().length];
+            Arrays.setAll(values, i -> read());
+            return stored.layout().create(values);
+        }
         Constructor<?> constructor = stored.layout().canonicalConstructor();
         // An added component gets the default of its type.
         Object[] arguments = Arrays.stream(constructor.getParameterTypes()).map(type -> Array.get(Array.newInstance(type, 1), 0)).toArray();

@@ -8,11 +8,15 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Calendar;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.ConcurrentModificationException;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.ObjIntConsumer;
 
 /** Encodes one graph of objects. Each object is written once, and later occurrences refer to it by its number. */
@@ -20,7 +24,7 @@ final class GraphWriter {
     /** What a writer does with {@link Originals}. */
     enum Mode { VALUE, SNAPSHOT, SURVEY }
 
-    /** Ends an attempt that has found a transient field to leave out. */
+    /** Ends an attempt after the codec has noted what the next one must do differently. */
     static final class Retry extends RuntimeException {}
 
     private static final int[] NO_NUMBERS = {};
@@ -36,6 +40,15 @@ final class GraphWriter {
     private int unfinishedCount;
     private int depth;
     private long nestedPath;
+    /** The class of the innermost object that Java is serializing. */
+    private Class<?> streamRoot;
+    /** The mutable objects that were left in the streams. It is null if there are none. */
+    private Set<Object> inStreams;
+    /** It is null until the graph has a view or a lambda. */
+    private StandIns standIns;
+    private final List<Object> openLists = new ArrayList<>();
+    /** Whether the content of one of the {@link Fixtures} is being written. It is decoded only if that object is gone, so it is no part of the value. */
+    private boolean inFixture;
 
     GraphWriter(Codec codec, Output out, Mode mode, Numbering numbers) {
         this.codec = codec;
@@ -47,7 +60,8 @@ final class GraphWriter {
 
     void mutableObjects(ObjIntConsumer<Object> each) {
         numbers.forEach((object, number) -> {
-            if (!Layout.of(object.getClass()).immutable) {
+            Layout layout = Layout.of(object.getClass());
+            if (codec.originals().hasBolt() ? layout.hasIdentity : !layout.immutable) {
                 each.accept(object, number);
             }
         });
@@ -101,7 +115,7 @@ final class GraphWriter {
         }
     }
 
-    private static long below(long path, long step) {
+    static long below(long path, long step) {
         return Long.rotateLeft(path * 0x9E3779B97F4A7C15L, 29) + step + 1;
     }
 
@@ -112,15 +126,19 @@ final class GraphWriter {
     }
 
     /** Writes anything but a scalar. Only a field is assignable, that is, can get its value after the rest has been read. */
-    private void object(Object value, long path, boolean assignable) {
+    private void object(Object given, long path, boolean assignable) {
+        Object value = standIns == null ? given : standIns.representative(given);
+        if (inStreams != null && inStreams.contains(value) && !codec.takesBack(value)) {
+            codec.takeBack(value.getClass());
+            throw new Retry();
+        }
         Object stored = codec.replace(value);
         Layout layout = codec.layoutOf(stored.getClass());
         if (byName(value, layout, path)) {
             return;
         }
-        if (layout.form == Layout.Form.REFUSED && mode != Mode.SURVEY && codec.originals().hasBolt()) {
-            stored = Refusals.copyOfView(value);
-            codec.footprint().lose("a view of a collection, which is stored as a copy");
+        if (mode != Mode.SURVEY && codec.originals().hasBolt() && needsStandIn(value, layout)) {
+            stored = standIn(value, layout);
             layout = Layout.of(stored.getClass());
         }
         int number = numbers.count();
@@ -130,15 +148,8 @@ final class GraphWriter {
         } else if (reference(numbers.add(value), layout, assignable)) {
             return;
         }
-        if (!layout.immutable) {
-            codec.visit(value);
-        }
-        if (mode == Mode.VALUE) {
-            codec.footprint().object(value, layout);
-        }
-        if (mode != Mode.VALUE && (!layout.immutable || layout.type == Object.class)) {
-            original(value, path);
-        }
+        boolean outer = inFixture;
+        announce(value, stored, layout, path);
         boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || stored instanceof Record;
         if (createdLast) {
             unfinished = unfinishedCount < unfinished.length ? unfinished : Arrays.copyOf(unfinished, 2 * unfinishedCount + 2);
@@ -147,6 +158,64 @@ final class GraphWriter {
         content(stored, layout, path);
         if (createdLast) {
             unfinishedCount--;
+        }
+        inFixture = outer;
+    }
+
+    private static boolean needsStandIn(Object value, Layout layout) {
+        if (layout.container == ContainerType.TREE_SET) {
+            return StoredView.isRange((TreeSet<?>) value);
+        }
+        return layout.form == Layout.Form.REFUSED || layout.form == Layout.Form.MARKED || StoredLambda.isRebuilt(value);
+    }
+
+    /** Returns what is stored for a view or a lambda. Without a stand-in, a view is stored as a copy. */
+    private Object standIn(Object value, Layout layout) {
+        Record standIn = null;
+        if (StoredLambda.isRebuilt(value) || mayUseStandIns()) {
+            standIns = standIns == null ? new StandIns(codec, numbers) : standIns;
+            standIn = standIns.of(value, openLists);
+        }
+        if (standIn instanceof StoredLambda lambda) {
+            unlistIf(lambda.captured().length > 0, "a lambda that has captured a value");
+            return lambda;
+        } else if (standIn != null) {
+            unlistIf(true, "a view of a collection");
+            return standIn;
+        }
+        codec.footprint().lose("a view of a collection, which is stored as a copy");
+        return layout.form == Layout.Form.REFUSED ? Refusals.copyOfView(value) : value;
+    }
+
+    private boolean mayUseStandIns() {
+        return codec.originals().storesStandIns() && Internals.areOpen();
+    }
+
+    private void unlistIf(boolean condition, String what) {
+        if (condition && !inFixture) {
+            codec.footprint().unlist(what);
+        }
+    }
+
+    /** Shows an object to the codec's listeners, and writes its name if it has one. */
+    private void announce(Object value, Object stored, Layout layout, long path) {
+        boolean mayBeOriginal = !layout.immutable || layout.type == Object.class;
+        boolean standsIn = stored instanceof StoredView || stored instanceof StoredLambda;
+        boolean isOriginal = mode != Mode.VALUE && mayBeOriginal && !standsIn && original(value, path);
+        Long name = isOriginal || mode == Mode.SURVEY ? null : codec.originals().fixtures().nameOf(value);
+        if (name != null && !standsIn) {
+            out.put(Tag.ORIGINAL).fixed(name, Long.BYTES);
+            inFixture |= !codec.originals().fixtures().changes(value);
+        }
+        if (inFixture || stored instanceof StoredLambda) {
+            return;
+        }
+        if (!layout.immutable) {
+            codec.visit(value);
+        }
+        if (mode == Mode.VALUE) {
+            codec.footprint().object(value, layout);
+            unlistIf(stored instanceof Record && codec.originals().hasBolt() && !Internals.areOpen(), "a record, whose constructor a copy would run");
         }
     }
 
@@ -162,7 +231,7 @@ final class GraphWriter {
         return true;
     }
 
-    private void original(Object value, long path) {
+    private boolean original(Object value, long path) {
         if (mode == Mode.SURVEY) {
             codec.originals().add(value, path);
         }
@@ -170,6 +239,7 @@ final class GraphWriter {
         if (name != null) {
             out.put(Tag.ORIGINAL).fixed(name, Long.BYTES);
         }
+        return name != null;
     }
 
     /** Writes an enum, a constant or a mark, and reports whether the value was one. */
@@ -192,7 +262,8 @@ final class GraphWriter {
         if (mode == Mode.SURVEY) {
             codec.originals().add(value, path);
         }
-        Long name = codec.originals().nameOf(value);
+        Long original = codec.originals().nameOf(value);
+        Long name = original == null ? codec.originals().fixtures().nameOf(value) : original;
         if (name != null) {
             out.put(Tag.MARK).fixed(name, Long.BYTES);
         }
@@ -224,7 +295,7 @@ final class GraphWriter {
 
     long idOf(Layout layout) {
         needsReadBack(layout);
-        if (layout.form == Layout.Form.SERIALIZED) {
+        if (layout.form == Layout.Form.SERIALIZED && !inFixture) {
             codec.footprint().lose("a " + layout.type.getName() + ", whose serial form may omit some of its state");
         }
         return codec.classTable().idOf(layout);
@@ -270,7 +341,12 @@ final class GraphWriter {
         if (type.hasOrder()) {
             write(codec.orders().of(type, value), below(path, -2));
         }
-        if (value instanceof Collection<?> collection) {
+        if (type == ContainerType.ARRAY_LIST) {
+            openLists.add(value);
+            elements((Collection<?>) value, path);
+            openLists.remove(openLists.size() - 1);
+            return;
+        } else if (value instanceof Collection<?> collection) {
             elements(type == ContainerType.CONCURRENT_LINKED_QUEUE ? new ArrayList<>(collection) : collection, path);
             return;
         }
@@ -309,17 +385,21 @@ final class GraphWriter {
         needsReadBack(layout);
         out.put(Tag.SERIALIZED);
         long outerPath = nestedPath;
+        Class<?> outerRoot = streamRoot;
         nestedPath = path;
+        streamRoot = layout.type;
         try {
             if (depth == streams.size()) {
                 streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), this));
             }
-            streams.get(depth++).writeRoot(value);
+            // A calendar that is serialized computes its pending fields, which changes the effect of the bolt's next call of set.
+            streams.get(depth++).writeRoot(value instanceof Calendar calendar ? calendar.clone() : value);
         } catch (IOException e) {
             throw new CodecException(CodecException.Problem.UNSUPPORTED, "Java cannot serialize its " + layout.type.getName() + " (" + e + ")", e);
         }
         depth--;
         nestedPath = outerPath;
+        streamRoot = outerRoot;
     }
 
     /**
@@ -334,10 +414,28 @@ final class GraphWriter {
         Layout layout = Layout.of(type);
         boolean part = type.isArray() || layout.form == Layout.Form.SERIALIZED && !(Layout.isJdk(type) && Modifier.isPublic(type.getModifiers()));
         if (part && !numbers.has(value) && !codec.originals().isBolt(value)) {
-            return false;
+            return codec.originals().hasBolt() && takeBackPart(value, layout);
         }
         nestedPath = below(nestedPath, -3);
         object(value, nestedPath, false);
         return true;
+    }
+
+    /** Writes what looks like a private part if it is one of the bolt's own objects. The paths of the others stay those of earlier releases. */
+    private boolean takeBackPart(Object part, Layout layout) {
+        boolean inHolder = PlainData.isHolder(streamRoot);
+        boolean inLambda = streamRoot.isHidden() || streamRoot == java.lang.invoke.SerializedLambda.class;
+        boolean isElement = inHolder && !inLambda && layout.type.isArray();
+        boolean isOwn = isElement || codec.takesBack(part) || StoredLambda.isRebuilt(part);
+        if (isOwn && mode != Mode.SURVEY) {
+            object(part, nestedPath, false);
+            return true;
+        }
+        unlistIf(inHolder && !layout.type.isArray() && !PlainData.isProxyOfListed(layout.type), PlainData.describe(layout.type.getTypeName()));
+        if (!layout.immutable && mode != Mode.SURVEY) {
+            inStreams = inStreams == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : inStreams;
+            inStreams.add(part);
+        }
+        return false;
     }
 }

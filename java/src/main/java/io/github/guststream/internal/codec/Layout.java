@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.objenesis.ObjenesisStd;
 import org.objenesis.instantiator.ObjectInstantiator;
 
@@ -42,6 +43,10 @@ final class Layout {
     final boolean immutable;
     /** Whether a program can tell an instance from a copy of it. */
     final boolean hasIdentity;
+    /** Whether the class is on the list of {@link PlainData}. */
+    final boolean plain;
+    /** Whether {@link Flat} can encode an instance. */
+    final boolean flat;
     /** The static final fields that may hold an instance, which programs then compare by identity. */
     final List<Field> constants;
     /** The names of a record's components, in the order of its constructor. */
@@ -49,6 +54,7 @@ final class Layout {
 
     private volatile ObjectInstantiator<?> instantiator;
     private volatile Constructor<?> constructor;
+    private volatile List<BiConsumer<Object, Object>> setters;
 
     private Layout(Class<?> type) {
         this.type = type;
@@ -63,6 +69,8 @@ final class Layout {
         hasIdentity = !immutable || comparesByIdentity();
         constants = form == Form.MARKED || form == Form.FIELDS && immutable ? constantFields() : List.of();
         components = type.isRecord() ? Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList() : List.of();
+        plain = PlainData.lists(type, form, value);
+        flat = Flat.isFlat(this);
     }
 
     static Layout of(Class<?> type) {
@@ -160,6 +168,19 @@ final class Layout {
             instantiator = new ObjenesisStd(false).getInstantiatorOf(type);
         }
         return instantiator.newInstance();
+    }
+
+    /** Creates an instance with a value for each field. Not even a record's constructor runs, because it may compute or count. */
+    Object create(Object[] values) {
+        if (setters == null) {
+            setters = Arrays.stream(fields).<BiConsumer<Object, Object>>map(field -> type.isRecord() ? Internals.setter(type, field.getName())
+                    : (owner, given) -> set(field, owner, given)).toList();
+        }
+        Object object = allocate();
+        for (int i = 0; i < values.length; i++) {
+            setters.get(i).accept(object, values[i]);
+        }
+        return object;
     }
 
     Constructor<?> canonicalConstructor() {

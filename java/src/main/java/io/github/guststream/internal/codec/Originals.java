@@ -38,6 +38,8 @@ public final class Originals {
     private final Map<Long, Object> objects = new HashMap<>();
     private final Map<Object, Object> replaced = new IdentityHashMap<>();
     private final Map<Object, Field> sentinels = new IdentityHashMap<>();
+    private final Fixtures fixtures = new Fixtures();
+    private boolean storesStandIns;
 
     public Originals(Object bolt) {
         this(bolt, false);
@@ -57,6 +59,19 @@ public final class Originals {
                 }
             }
         }
+    }
+
+    public Fixtures fixtures() {
+        return fixtures;
+    }
+
+    /** Lets views and lambdas be stored in a form that the workers of releases up to 0.5.0 cannot read. */
+    public void allowStandIns() {
+        storesStandIns = true;
+    }
+
+    boolean storesStandIns() {
+        return storesStandIns;
     }
 
     private void findSentinels() {
@@ -108,7 +123,8 @@ public final class Originals {
     }
 
     Object named(long name) {
-        return objects.get(name);
+        Object original = objects.get(name);
+        return original == null ? fixtures.named(name) : original;
     }
 
     /** Gives an original the content of a decoded object. It returns the one of the two that the bolt has from now on. */
@@ -119,9 +135,11 @@ public final class Originals {
         if (copy(decoded, original)) {
             return original;
         }
-        long name = names.remove(original);
-        objects.remove(name);
-        add(decoded, name);
+        Long name = names.remove(original);
+        if (name != null) {
+            objects.remove(name);
+            add(decoded, name);
+        }
         replaced.put(original, decoded);
         return decoded;
     }

@@ -5,6 +5,7 @@ package io.github.guststream.internal.codec;
 import java.time.format.DateTimeFormatter;
 import java.util.AbstractMap;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +53,14 @@ final class Refusals {
         } else if (!Layout.isJdk(type) || !(view instanceof List<?>)) {
             throw refuse(type);
         }
+        sizeOfSublist((List<?>) view);
+        List<?> copy = new ArrayList<>((List<?>) view);
+        return type.getName().startsWith("java.util.ImmutableCollections") ? Collections.unmodifiableList(copy) : copy;
+    }
+
+    static int sizeOfSublist(List<?> sublist) {
         try {
-            return new ArrayList<>((List<?>) view);
+            return sublist.size();
         } catch (ConcurrentModificationException e) {
             throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a sublist of a list that has changed since", e);
         }

@@ -96,7 +96,17 @@ final class SerialStreams {
 
         @Override
         protected Object resolveObject(Object object) {
-            return object instanceof Nested ? nested.get() : object;
+            return object instanceof Nested ? nested.get() : canonical(object);
+        }
+
+        /** Java's serialization creates a new box even for a value whose boxes are all one object, such as {@code Boolean.TRUE}. */
+        private static Object canonical(Object object) {
+            if (object instanceof Boolean truth) {
+                return Boolean.valueOf(truth.booleanValue());
+            } else if (object instanceof Integer number) {
+                return Integer.valueOf(number.intValue());
+            }
+            return object instanceof Long number ? Long.valueOf(number.longValue()) : object;
         }
     }
 }

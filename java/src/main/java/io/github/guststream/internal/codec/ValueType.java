@@ -53,7 +53,7 @@ enum ValueType {
     ATOMIC_LONG(AtomicLong.class, AtomicLong::get, AtomicLong::new),
     ATOMIC_BOOLEAN(AtomicBoolean.class, AtomicBoolean::get, AtomicBoolean::new),
     STRING_BUILDER(StringBuilder.class, StringBuilder::toString, StringBuilder::new),
-    BIT_SET(BitSet.class, BitSet::toByteArray, BitSet::valueOf),
+    BIT_SET(BitSet.class, ValueType::words, ValueType::bits),
     BYTE_BUFFER(ByteBuffer.class, ValueType::bufferParts, ValueType::buffer),
     INT_STATISTICS(IntSummaryStatistics.class, s -> new long[] {s.getCount(), s.getMin(), s.getMax(), s.getSum()},
             n -> new IntSummaryStatistics(n[0], (int) n[1], (int) n[2], n[3])),
@@ -80,6 +80,10 @@ enum ValueType {
         return ALL.stream().filter(v -> v.type == type || Modifier.isAbstract(v.type.getModifiers()) && v.type.isAssignableFrom(type)).findAny().orElse(null);
     }
 
+    Class<?> type() {
+        return type;
+    }
+
     boolean isImmutable() {
         return compareTo(OPTIONAL) < 0;
     }
@@ -92,9 +96,24 @@ enum ValueType {
         return rebuild.apply(simple);
     }
 
+    /** Trailing zeros record a size that the bits alone do not need. */
+    private static byte[] words(BitSet bits) {
+        byte[] used = bits.toByteArray();
+        return bits.size() - bits.length() < Long.SIZE ? used : Arrays.copyOf(used, bits.size() / Byte.SIZE);
+    }
+
+    private static BitSet bits(byte[] words) {
+        BitSet bits = new BitSet(words.length * Byte.SIZE);
+        bits.or(BitSet.valueOf(words));
+        return bits;
+    }
+
     private static Object[] bufferParts(ByteBuffer buffer) {
-        byte[] content = new byte[buffer.capacity()];
-        buffer.duplicate().clear().get(content);
+        boolean wrapsArray = buffer.hasArray() && buffer.array().length == buffer.capacity();
+        byte[] content = wrapsArray ? buffer.array() : new byte[buffer.capacity()];
+        if (!wrapsArray) {
+            buffer.duplicate().clear().get(content);
+        }
         return new Object[] {content, buffer.position(), buffer.limit(), buffer.order() == ByteOrder.BIG_ENDIAN};
     }
 

@@ -32,6 +32,11 @@ public final class WeakValue extends WeakReference<Object> {
         }
     }
 
+    /** Holds a value that has no parts. Its bytes are not needed, because it survives as a whole or not at all. */
+    public WeakValue(Object value) {
+        super(value);
+    }
+
     public byte[] bytes() {
         return bytes;
     }

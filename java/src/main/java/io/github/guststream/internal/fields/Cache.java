@@ -2,17 +2,16 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.Finding;
+import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.WeakValue;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The entries of one {@link MapTable} that are on the heap. That table's lock guards it.
@@ -21,53 +20,58 @@ import java.util.Map;
  * the bolt may change its value in place. The analysis has shown that the bolt refers to such a value only during the call that has fetched it, so
  * the slot may leave after the next commit. A call that fetches more values than the heap can hold is served by {@link #releaseUnreachable}.
  *
- * <p>Evicting a value to which anything refers would lose updates. Any doubt therefore pins all followed slots of the map, for good.
+ * <p>A followed value leaves only after its encoding has shown it to be plain data. Any other value, and any doubt, pins all followed slots for good.
  */
 final class Cache {
     /** Reading a loose value again is cheap, so a larger cache of them would gain little. */
     private static final long MAX_LOOSE_BYTES = 8 << 20;
-    /** The heap that a slot, its node in the HashMap, a key without characters and a boxed number take. */
+    /** The heap that a slot, its bucket, a key without characters and a boxed number take, on the high side. */
     private static final int SLOT_BYTES = 144;
     /** What following a value adds. */
     private static final int FOLLOWED_BYTES = 48;
     /** The multiple of the budget at which a call cannot wait for its end. */
     private static final int OVERFLOWING = 4;
-    /** A value that has changed after it was handed out will probably do so again, and writing an unchanged one does no harm. */
-    private static final byte BLIND_WRITES = 15;
+    /** A commit follows at once when scans have loaded so many slots. */
+    private static final int MANY_VISITS = 1000;
 
-    final Map<Object, Slot> resident = new HashMap<>();
+    final Slots resident = new Slots();
+    final Visits visits = new Visits();
     final EvictedEntries evictedEntries = new EvictedEntries();
+    final Flusher flusher;
     private final MapTable table;
     private final StoredEntries stored;
     private final SharedValues shared;
     private final CacheBudget.Share share;
-    private final List<Slot> dirty = new ArrayList<>();
-    /** The followed slots, in the order in which they are audited and evicted. It may hold removed ones. */
+    /** Whether a garbage collection shows that the bolt has finished with a value. */
+    private final boolean releases;
+    /** The followed slots that are resident, in the order in which they are audited and evicted. It may hold removed ones. */
     private final Deque<Slot> followed = new ArrayDeque<>();
-    /** The inner parts of the values that this flush has encoded. Two values can come to share a part only if both were handed out. */
-    private Map<Object, Slot> parts = new IdentityHashMap<>();
-    private Slot encoding;
     private long looseBytes;
     private long followedBytes;
+    private long visitedBytes;
+    private long numberedBytes;
     /** The weight of the last mutable value that was encoded. It stands in for that of a new one. */
     private int usualWeight = 2 * SLOT_BYTES;
     /** Below this size, a garbage collection would free too little. Before the first commit, the restore holds all values. */
     private long collectAbove = Long.MAX_VALUE;
-    private int flushes;
     private volatile String pin;
+    /** Whether the loose slots stay too. */
+    private boolean holdsAll;
 
-    Cache(MapTable table, StoredEntries stored, SharedValues shared, CacheBudget budget, String pin) {
+    Cache(MapTable table, StoredEntries stored, FieldChoice choice, MapTable.Surroundings around) {
         this.table = table;
         this.stored = stored;
-        this.shared = shared;
-        this.pin = pin;
-        share = budget.join();
-        stored.codec.footprint().onPart(this::notePart);
+        shared = around.shared();
+        pin = choice.has(Traits.Flag.COMPARED) ? Finding.COMPARED : choice.pin();
+        holdsAll = choice.has(Traits.Flag.COMPARED);
+        releases = !choice.has(Traits.Flag.HELD_UNSEEN);
+        share = around.budget().join();
+        flusher = new Flusher(table, this, stored, shared);
     }
 
-    static int weight(Slot slot, long valueBytes) {
-        int characters = slot.key instanceof String key ? key.length() : 0;
-        return (int) Math.min(SLOT_BYTES + (slot.mutable ? FOLLOWED_BYTES : 0) + characters + valueBytes, Integer.MAX_VALUE);
+    private static int weight(Slot slot, long valueBytes) {
+        int keyBytes = slot.key instanceof String key ? key.length() : Codec.isPlain(slot.key) ? 0 : SLOT_BYTES / 2;
+        return (int) Math.min(SLOT_BYTES + (slot.mutable ? FOLLOWED_BYTES : 0) + keyBytes + valueBytes, Integer.MAX_VALUE);
     }
 
     /** Returns why the followed slots stay, or null. It needs no lock. */
@@ -82,38 +86,76 @@ final class Cache {
         }
     }
 
-    /** Reports whether only a commit can bring the cache back to its bound, and should not wait. It needs no lock. */
+    /** Evicts nothing from now on. */
+    void holdAll(String reason) {
+        holdsAll = true;
+        pin(reason);
+        resize();
+    }
+
+    /** Reports whether only a commit can bring the cache back to its bound, and should not wait. Only the executor may call it without the lock. */
     boolean isCrowded() {
-        return pin == null && share.exceeds(2);
+        boolean overBudget = pin == null && share.exceeds(2);
+        return overBudget || visits.all().size() > MANY_VISITS;
     }
 
-    int followedSlots() {
-        return followed.size();
+    Deque<Slot> followed() {
+        return followed;
     }
 
-    List<Object> followedValues(int limit) {
-        return followed.stream().filter(slot -> !slot.removed).limit(limit).map(slot -> slot.value).toList();
-    }
-
-    /** Returns the slot whose value is being encoded, or null. */
-    Slot encoding() {
-        return encoding;
+    /** Returns a key's slot if that is on the heap. The scan is the one that has just come to the key, or null. */
+    Slot get(Object key, Scan scan) {
+        Slot slot = resident.get(key);
+        return slot == null ? visits.get(key, scan) : slot;
     }
 
     /** Makes room, and adds a loose slot. */
-    Slot admit(Object key, Object value) {
-        if (table.isKeptByKey()) {
-            makeRoom();
-        }
-        return add(key, value);
+    void admit(Slot slot, Object value) {
+        makeRoom();
+        place(slot, value, Slot.RESIDENT);
+        resident.add(slot);
     }
 
-    private Slot add(Object key, Object value) {
-        Slot slot = new Slot(key);
-        evictedEntries.succeed(slot);
-        assign(slot, value);
-        resident.put(key, slot);
+    /** Adds the slot of a stored entry. A scan leaves the cache as it is, unless that can hold the whole map. */
+    Slot load(StoredEntries.Entry entry, Scan scan) {
+        makeRoom();
+        Slot slot = slotFor(entry.key());
+        boolean passes = scan != null && table.inExecutor() && !holdsAll && table.isKeptByKey() && !hasRoomForAll(entry.value());
+        place(slot, entry.value(), passes ? Slot.VISITED : Slot.RESIDENT);
+        if (passes) {
+            visits.add(slot, scan);
+        } else {
+            resident.add(slot);
+        }
         return slot;
+    }
+
+    private Slot slotFor(Object storedKey) {
+        Slot evicted = evictedEntries.take(storedKey);
+        Slot slot = evicted == null ? new Slot(storedKey) : evicted;
+        slot.inStore = true;
+        return slot;
+    }
+
+    /** Reports whether the cache could hold all entries, if their values are like one of them. */
+    boolean hasRoomForAll(Object value) {
+        if (Codec.isPlain(value)) {
+            long bytes = (long) table.size() * (SLOT_BYTES + (value instanceof String text ? text.length() : 0));
+            return holdsAll || fits(bytes, MAX_LOOSE_BYTES);
+        }
+        return pin != null || fits((long) table.size() * usualWeight, Long.MAX_VALUE);
+    }
+
+    private boolean fits(long bytes, long limit) {
+        return bytes < limit - limit / 4 && share.hasRoomFor(bytes);
+    }
+
+    private void place(Slot slot, Object value, byte place) {
+        slot.place = place;
+        slot.followed = false;
+        slot.dirty = false;
+        slot.value = null;
+        assign(slot, value);
     }
 
     void assign(Slot slot, Object value) {
@@ -124,26 +166,53 @@ final class Cache {
         }
         forget(slot);
         slot.value = value;
-        slot.mutable = !Codec.isPlain(value);
-        slot.weight = slot.mutable ? usualWeight : weight(slot, value instanceof String text ? text.length() : 0);
-        if (slot.followed && slot.mutable) {
-            shared.claim(table, slot);
+        slot.mutable = stored.isMutable(value);
+        if (!slot.mutable) {
+            slot.weight = weight(slot, value instanceof String text ? text.length() : 0);
+        } else if (slot.place == Slot.VISITED && stored.codec.isFlat(value)) {
+            slot.weight = SLOT_BYTES + stored.lastLength(); // This is closer to the truth, and spares a large scan a garbage collection.
+        } else {
+            slot.weight = usualWeight;
         }
         account(slot, slot.weight);
     }
 
     /** Stops counting and following a slot's present value. */
-    void forget(Slot slot) {
-        if (slot.followed) {
-            shared.release(slot);
-            slot.retained = false;
+    private void forget(Slot slot) {
+        if (slot.owner) {
+            shared.release(table, slot);
         }
+        flusher.forget(slot);
         account(slot, -slot.weight);
         slot.weight = 0;
     }
 
+    void remove(Slot slot) {
+        if (slot.place == Slot.VISITED) {
+            visits.remove(slot);
+        } else {
+            resident.remove(slot);
+        }
+        forget(slot);
+        slot.place = Slot.REMOVED;
+    }
+
+    /** Notes what the encoding of a followed value has shown of its size. */
+    void weigh(Slot slot, long valueBytes) {
+        int weight = weight(slot, valueBytes);
+        usualWeight = slot.mutable ? weight : usualWeight;
+        if (weight != slot.weight && slot.place == Slot.RESIDENT) {
+            account(slot, weight - slot.weight);
+            slot.weight = weight;
+        }
+    }
+
     private void account(Slot slot, long more) {
-        if (slot.followed) {
+        if (slot.place == Slot.VISITED) {
+            visitedBytes += more;
+        } else if (slot instanceof Slot.Numbered) {
+            numberedBytes += more;
+        } else if (slot.followed) {
             followedBytes += more;
         } else {
             looseBytes += more;
@@ -152,31 +221,37 @@ final class Cache {
     }
 
     private void resize() {
-        share.resize(looseBytes + (pin == null ? followedBytes : 0));
+        share.resize(holdsAll ? 0 : looseBytes + visitedBytes + (pin == null ? followedBytes : 0));
     }
 
     /** Records that the bolt has put a slot's value, or may change it. */
     void touch(Slot slot) {
         if (slot.mutable && !slot.followed) {
+            follow(slot);
+        }
+        flusher.mark(slot);
+    }
+
+    private void follow(Slot slot) {
+        if (slot.place == Slot.RESIDENT && !(slot instanceof Slot.Numbered)) {
             looseBytes -= slot.weight;
-            slot.followed = true;
-            account(slot, slot.weight);
+            followedBytes += slot.weight;
             followed.add(slot);
-            shared.claim(table, slot);
+            resize();
         }
-        if (!slot.dirty) {
-            slot.dirty = true;
-            dirty.add(slot);
-        }
+        slot.followed = true;
     }
 
     private void makeRoom() {
-        boolean mostlyLoose = pin != null || looseBytes > followedBytes;
+        if (holdsAll || !table.isKeptByKey()) {
+            return;
+        }
+        boolean mostlyLoose = looseBytes > visitedBytes + (pin == null ? followedBytes : 0);
         boolean overBudget = mostlyLoose && share.exceeds(1);
         if (overBudget || looseBytes > MAX_LOOSE_BYTES) {
             evictLoose(looseBytes - looseBytes / 4);
         }
-        if (pin == null && followedBytes > collectAbove && share.exceeds(OVERFLOWING)) {
+        if (pin == null && followedBytes + visitedBytes > collectAbove && share.exceeds(OVERFLOWING) && table.inExecutor()) {
             releaseUnreachable();
         }
     }
@@ -184,53 +259,91 @@ final class Cache {
     /** Evicts what was not used again since the last time, and then more until the loose slots have a size. */
     private void evictLoose(long target) {
         for (int pass = 0; looseBytes > target; pass++) {
-            for (Iterator<Slot> slots = resident.values().iterator(); slots.hasNext();) {
-                Slot slot = slots.next();
+            for (Slot slot : resident) {
                 boolean needed = pass == 0 || looseBytes > target;
-                if (needed && !slot.followed && !slot.used) {
+                boolean loose = !slot.followed && !(slot instanceof Slot.Numbered);
+                if (needed && loose && !slot.used) {
                     if (slot.dirty) {
                         stored.write(slot, false);
                     }
-                    evicted(slot);
-                    slots.remove();
+                    evict(slot);
                 }
                 slot.used &= slot.followed;
             }
         }
-        dirty.removeIf(slot -> slot.evicted);
+        flusher.dropEvicted();
     }
 
-    private void evicted(Slot slot) {
-        slot.evicted = true;
-        if (slot.hasEntry) {
-            evictedEntries.add(slot);
+    private void evict(Slot slot) {
+        if (slot.place == Slot.RESIDENT) {
+            table.order.beforeEviction();
+            resident.remove(slot);
         }
         forget(slot);
+        slot.next = null;
+        slot.place = Slot.EVICTED;
+        evictedEntries.add(slot);
     }
 
     /** Brings the cache back to its bound. It must follow the encoding of all of the task's fields, between two calls of the bolt. */
     void shrink() {
-        forgetParts();
-        evictedEntries.prune();
+        flusher.forgetParts();
+        evictedEntries.forget();
         collectAbove = 0;
-        if (!share.exceeds(1)) {
+        visits.take().forEach(this::endVisit);
+        checkHeap(0);
+        if (holdsAll || !share.exceeds(1)) {
             return;
         }
         long target = share.target();
         for (int left = pin == null ? 2 * followed.size() : 0; left > 0 && !followed.isEmpty() && followedBytes > target; left--) {
             Slot slot = followed.remove();
-            if (slot.removed) {
+            if (slot.isRemoved()) {
                 continue;
             }
             if (slot.used || slot.dirty) {
                 slot.used = false;
                 followed.add(slot);
             } else {
-                evicted(slot);
-                resident.remove(slot.key);
+                evict(slot);
             }
         }
         evictLoose(Math.max(target - (pin == null ? followedBytes : 0), 0));
+    }
+
+    private void endVisit(Slot slot) {
+        if (slot.isRemoved()) {
+            return;
+        }
+        boolean pinned = slot.followed && pin != null;
+        if (!pinned && !slot.dirty && !holdsAll) {
+            evict(slot);
+            return;
+        }
+        account(slot, -slot.weight);
+        slot.place = Slot.RESIDENT;
+        account(slot, slot.weight);
+        resident.add(slot);
+        if (slot.followed) {
+            followed.add(slot);
+        }
+    }
+
+    /** Gives notice if the entries that must stay will take much of the heap. After a restart, the values return only as the bolt fetches them. */
+    private void checkHeap(long ofThisCall) {
+        long staying = 0;
+        if (holdsAll || followedBytes > 0) {
+            long average = (looseBytes + followedBytes + numberedBytes) / Math.max(resident.size(), 1);
+            staying = pin == null ? 0 : average * table.size();
+        }
+        if (share.hold(Math.max(staying, numberedBytes) + ofThisCall)) {
+            table.takesMuchHeap();
+        }
+    }
+
+    /** Makes resident all that scans have loaded, once {@link #holdAll} has been called. */
+    void keepVisited() {
+        visits.take().forEach(this::endVisit);
     }
 
     /**
@@ -239,134 +352,46 @@ final class Cache {
      */
     private void releaseUnreachable() {
         try {
-            writeDirty();
-            if (pin == null && table.isKeptByKey()) {
-                Map<Object, WeakValue> weak = weakenFollowed();
-                System.gc();
-                weak.forEach(this::takeBack);
+            if (releases) {
+                flusher.writeInCall();
+            } else {
+                checkHeap(followedBytes + visitedBytes);
+            }
+            if (releases && pin == null && table.isKeptByKey()) {
+                List<Released> released = weakenAll();
+                if (!released.isEmpty()) {
+                    System.gc();
+                    released.forEach(this::takeBack);
+                }
             }
         } catch (CodecException e) {
             pin("a value could not be encoded in the middle of a call"); // The commit reports it if that lasts.
         }
-        collectAbove = 2 * followedBytes;
+        collectAbove = 2 * (followedBytes + visitedBytes);
     }
 
-    private Map<Object, WeakValue> weakenFollowed() {
-        Map<Object, WeakValue> weak = new HashMap<>();
-        for (Slot slot : followed) {
-            if (!slot.removed) {
-                if (slot.mutable) {
-                    encoding = slot;
-                    weak.put(slot.key, new WeakValue(slot.value, stored.codec));
-                }
-                evicted(slot);
-                resident.remove(slot.key);
-            }
-        }
-        encoding = null;
-        forgetParts();
+    private record Released(Object key, WeakValue value) {}
+
+    private List<Released> weakenAll() {
+        List<Slot> slots = Stream.concat(followed.stream(), visits.all().stream()).filter(Slot::isOnHeap).toList();
+        List<Released> released = slots.stream().filter(slot -> slot.mutable && slot.followed).map(slot -> new Released(slot.key, flusher.weaken(slot)))
+                .toList();
+        visits.take();
         followed.clear();
-        dirty.forEach(slot -> slot.dirty = false);
-        dirty.clear();
+        slots.forEach(this::evict);
+        flusher.forgetParts();
+        flusher.dropEvicted();
         table.forgetLastHit();
-        return weak;
+        return released;
     }
 
-    private void takeBack(Object key, WeakValue value) {
-        Map<Integer, Object> survivors = value.survivors();
+    private void takeBack(Released released) {
+        Map<Integer, Object> survivors = released.value.survivors();
         if (!survivors.isEmpty()) {
-            touch(add(key, value.rebuild(survivors, stored.codec)));
-        }
-    }
-
-    /** Hands the changes to the store. It also compares some other followed values with their stored bytes. */
-    void flush(int comparisons) {
-        writeDirty();
-        dirty.forEach(slot -> slot.dirty = slot.retained);
-        dirty.removeIf(slot -> !slot.dirty);
-        if (followed.size() > 2L * resident.size()) {
-            followed.removeIf(slot -> slot.removed);
-        }
-        for (int left = Math.min(comparisons, followed.size()); left > 0; left--) {
-            Slot slot = followed.remove();
-            if (!slot.removed) {
-                followed.add(slot);
-                audit(slot);
-            }
-        }
-    }
-
-    private void writeDirty() {
-        flushes++;
-        forgetParts();
-        for (Slot slot : dirty) {
-            slot.flush = flushes;
-            if (slot.removed) {
-                continue;
-            }
-            if (slot.blindWrites > 0 && !slot.retained) {
-                slot.blindWrites--;
-                write(slot, false);
-            } else {
-                boolean written = write(slot, slot.followed);
-                slot.blindWrites = written && slot.followed ? BLIND_WRITES : 0;
-            }
-        }
-    }
-
-    /** Returns the slot in whose value the last flush has met an inner part, or null. */
-    Slot slotWithPart(Object part) {
-        return parts.get(part);
-    }
-
-    private void forgetParts() {
-        if (!parts.isEmpty()) {
-            parts = new IdentityHashMap<>();
-        }
-    }
-
-    private void audit(Slot slot) {
-        boolean changed = slot.flush != flushes && write(slot, true);
-        if (changed) {
-            pin("one has changed through a reference that the bolt has kept");
-            slot.retained = true;
+            Slot slot = slotFor(released.key);
+            place(slot, released.value.rebuild(survivors, stored.codec), Slot.RESIDENT);
+            resident.add(slot);
             touch(slot);
-        }
-    }
-
-    private boolean write(Slot slot, boolean compare) {
-        if (!slot.followed) {
-            return stored.write(slot, compare);
-        }
-        if (slot.mutable && !slot.owner) {
-            shared.claim(table, slot); // The value may have moved here from a slot that is gone now.
-        }
-        int before = slot.weight;
-        encoding = slot;
-        try {
-            boolean written = stored.write(slot, compare);
-            usualWeight = slot.mutable ? slot.weight : usualWeight;
-            if (stored.codec.footprint().loss() != null) {
-                pin("one holds " + stored.codec.footprint().loss());
-            }
-            return written;
-        } finally {
-            encoding = null;
-            account(slot, slot.weight - before);
-        }
-    }
-
-    private void notePart(Object part) {
-        if (encoding == null || !table.watchesParts()) {
-            return;
-        }
-        if (part == encoding.value && encoding.owner) {
-            return;
-        }
-        Slot other = parts.put(part, encoding);
-        boolean inOtherValue = other != null && other != encoding;
-        if (inOtherValue || shared.isValueOfOther(part, encoding)) {
-            table.foundSharedPart(part);
         }
     }
 

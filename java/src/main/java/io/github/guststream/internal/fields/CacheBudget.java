@@ -16,11 +16,19 @@ final class CacheBudget {
     private static final int RESOLUTION = 1024;
 
     private final long limit;
+    private final long heap;
+    /** What the entries take that cannot leave the heap. */
+    private final AtomicLong held = new AtomicLong();
     private final AtomicLong used = new AtomicLong();
     private final AtomicInteger caches = new AtomicInteger();
 
     CacheBudget(long limit) {
+        this(limit, Runtime.getRuntime().maxMemory());
+    }
+
+    CacheBudget(long limit, long heap) {
         this.limit = limit;
+        this.heap = heap;
     }
 
     Share join() {
@@ -32,7 +40,19 @@ final class CacheBudget {
     final class Share {
         private long bytes;
         private volatile long reported;
+        private long holding;
         private boolean closed;
+
+        /** Records how much cannot leave. It reports whether all such entries take a quarter of the heap, and these at least an equal part of that. */
+        boolean hold(long next) {
+            long all = held.addAndGet(next - holding);
+            holding = next;
+            return all > heap / 4 && next >= all / Math.max(caches.get(), 1);
+        }
+
+        boolean hasRoomFor(long total) {
+            return total <= Math.max(equalShare(), limit - used.get() + reported);
+        }
 
         void resize(long next) {
             bytes = next;
@@ -60,6 +80,7 @@ final class CacheBudget {
         void close() {
             if (!closed) {
                 closed = true;
+                hold(0);
                 used.addAndGet(-reported);
                 reported = 0;
                 caches.decrementAndGet();

@@ -9,12 +9,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The evicted slots of one map for which the bolt may still have a Map.Entry, as in a sorted copy of the entries. Such an entry must show later
- * changes of its key, and keep its last value once the key is removed. The table's lock guards it.
+ * The slots of one map that were evicted while the bolt may have had a Map.Entry for them, as in a sorted copy of the entries. Such an entry must show
+ * later changes of its key, so the same slot is used again. No entry outlives the bolt's call. The table's lock guards this class.
  */
 final class EvictedEntries {
-    private final Map<Object, WeakSlot> slots = new HashMap<>();
     private final ReferenceQueue<Slot> unreachable = new ReferenceQueue<>();
+    private Map<Object, WeakSlot> slots = new HashMap<>();
+    private boolean expected;
 
     private static final class WeakSlot extends WeakReference<Slot> {
         final Object key;
@@ -25,26 +26,25 @@ final class EvictedEntries {
         }
     }
 
-    void add(Slot evicted) {
-        prune();
-        slots.put(evicted.key, new WeakSlot(evicted, unreachable));
+    /** Records that the bolt gets entries. */
+    void expect() {
+        expected = true;
     }
 
-    /** Forgets the slots that the garbage collector has freed. */
-    void prune() {
+    void add(Slot evicted) {
+        if (!expected) {
+            return;
+        }
         for (Reference<?> gone = unreachable.poll(); gone != null; gone = unreachable.poll()) {
             slots.remove(((WeakSlot) gone).key, gone);
         }
+        slots.put(evicted.key, new WeakSlot(evicted, unreachable));
     }
 
-    /** Makes a new slot the successor of the evicted one with its key. */
-    void succeed(Slot next) {
-        WeakSlot weak = slots.isEmpty() ? null : slots.remove(next.key);
-        Slot evicted = weak == null ? null : weak.get();
-        if (evicted != null) {
-            evicted.successor = next;
-            next.hasEntry = true;
-        }
+    /** Returns the evicted slot of a key that is loaded again, or null. */
+    Slot take(Object key) {
+        WeakSlot weak = slots.isEmpty() ? null : slots.remove(key);
+        return weak == null ? null : weak.get();
     }
 
     /** Records that the map was cleared. */
@@ -52,9 +52,15 @@ final class EvictedEntries {
         for (WeakSlot weak : slots.values()) {
             Slot evicted = weak.get();
             if (evicted != null) {
-                evicted.removed = true;
+                evicted.place = Slot.REMOVED;
             }
         }
         slots.clear();
+    }
+
+    /** Is called between two calls of the bolt. */
+    void forget() {
+        expected = false;
+        slots = slots.isEmpty() ? slots : new HashMap<>();
     }
 }

@@ -49,6 +49,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private final Backlog backlog = new Backlog();
     private HoldingCollector acks;
     private Warnings warnings;
+    private Growth growth;
     private PendingLimit limit;
     private CommitPace pace;
     private Thread executor;
@@ -83,6 +84,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         executor = Thread.currentThread();
         taskIndex = context == null ? 0 : context.getThisTaskIndex();
         warnings = new Warnings(component, conf, collector);
+        growth = new Growth(component, collector);
         Object user = Selection.userBolt(bolt);
         List<FieldChoice> choices = choose(user, conf,
                 context == null ? Receivers.UNKNOWN : new Receivers(context.getRawTopology(), component, FindingsCache.of(conf, context)));
@@ -100,13 +102,14 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         try {
             // A helper that the configuration has switched off has no fields to keep.
             List<FieldChoice> present = choices.stream().filter(choice -> !settings.auto() || FieldPath.hasOwner(user, choice.path())).toList();
-            state = new FieldState(component, user, present, () -> environment.stores.apply(conf, context), environment.budget);
+            state = new FieldState(component, user, present, () -> environment.stores.apply(conf, context), environment.budget, growth,
+                    FieldSettings.version(conf));
         } catch (FieldException | CodecException e) {
             cannotKeep(e);
             return;
         }
         try {
-            state.restore(settings.dropOnChange(), FieldSettings.droppable(conf, component), FieldSettings.version(conf));
+            state.restore(settings.dropOnChange(), FieldSettings.droppable(conf, component));
         } catch (FieldException | CodecException e) {
             throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
         }
@@ -125,7 +128,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     private List<FieldChoice> choose(Object user, Map<String, Object> conf, Receivers receivers) {
         try {
             List<FieldChoice> choices = environment.choices.apply(user, receivers);
-            return FieldSettings.version(conf) >= FieldSettings.PIECES_VERSION ? choices : choices.stream().map(FieldChoice::selected).toList();
+            return choices.stream().map(choice -> choice.inVersion(FieldSettings.version(conf))).toList();
         } catch (FieldException e) {
             if (!settings.auto()) {
                 throw fatal(e);
@@ -159,6 +162,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
             throw e;
         }
         executing = false;
+        state.showSizes();
         if (state.isCrowded()) {
             commitAtOnce();
         }
@@ -294,6 +298,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
         backlog.encoded(start, encoded);
         pace.began(encoded, state.encodingNanos(), commits.tasks.size());
         warnings.afterCommit(state);
+        growth.afterCommit(state);
     }
 
     /** Waits for the commit in flight, and passes on its acks. */

@@ -2,6 +2,8 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.Traits;
+
 /**
  * A field to keep.
  *
@@ -10,8 +12,9 @@ package io.github.guststream.internal.fields;
  * @param sharing what else refers to its mutable values
  * @param leftOut whether it is kept only if it has been stored before
  * @param internsStrings whether the bolt compares strings with ==, so that decoded ones must be interned
+ * @param traits what else the analysis has found out
  */
-record FieldChoice(String path, String obstacle, String pin, Sharing sharing, boolean leftOut, boolean internsStrings) {
+record FieldChoice(String path, String obstacle, String pin, Sharing sharing, boolean leftOut, boolean internsStrings, Traits traits) {
     enum Sharing {
         NONE,
         /** Other bolts read them, or fields hold them during one call. */
@@ -21,10 +24,17 @@ record FieldChoice(String path, String obstacle, String pin, Sharing sharing, bo
     }
 
     FieldChoice(String path, String obstacle) {
-        this(path, obstacle, null, Sharing.NONE, false, false);
+        this(path, obstacle, null, Sharing.NONE, false, false, Traits.NONE);
     }
 
-    FieldChoice selected() {
-        return new FieldChoice(path, obstacle, pin, sharing, false, internsStrings);
+    /** Returns what {@code auto} chooses while the workers of a version may run the topology. Each worker must select the fields that another stores. */
+    FieldChoice inVersion(int version) {
+        boolean unknownToOlder = version < FieldSettings.KEYS_VERSION && has(Traits.Flag.NEWLY_SELECTED);
+        boolean statistic = version >= FieldSettings.PIECES_VERSION && leftOut;
+        return new FieldChoice(path, obstacle, pin, sharing, unknownToOlder || statistic, internsStrings, traits);
+    }
+
+    boolean has(Traits.Flag flag) {
+        return traits.flags().contains(flag);
     }
 }

@@ -20,6 +20,8 @@ public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChan
     static final int PIECES_VERSION = 2;
     /** From this version on, sets, concurrent maps and maps with shared values are kept by key. */
     static final int SHAPES_VERSION = 3;
+    /** From this version on, keys of any class and length are stored singly, and views and lambdas are stored as such. */
+    static final int KEYS_VERSION = 4;
 
     /** Returns the paths of a bolt's fields that are to be dropped if they do not fit. */
     static List<String> droppable(Map<String, Object> conf, String component) {

@@ -2,8 +2,10 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.Internals;
 import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
@@ -36,6 +38,8 @@ final class FieldState {
     private final String component;
     private final Store store;
     private final CacheBudget budget;
+    private final Growth growth;
+    private final int version;
     private final SharedValues shared = new SharedValues();
     private final Map<String, Kept> fields = new TreeMap<>();
     private Originals originals;
@@ -43,13 +47,16 @@ final class FieldState {
     private StoredSnapshot snapshot;
     private Links links;
     private MapTable[] tables = {};
+    private Kept[] watched = {};
     private long encodingNanos;
     private int commits;
     private boolean restored;
 
     /** Finds the fields of a bolt that has been prepared, and checks that their content can be stored. Only then is the store opened. */
-    FieldState(String component, Object bolt, List<FieldChoice> choices, Supplier<Store> opener, CacheBudget budget) {
+    FieldState(String component, Object bolt, List<FieldChoice> choices, Supplier<Store> opener, CacheBudget budget, Growth growth, int version) {
         this.component = component;
+        this.growth = growth;
+        this.version = version;
         this.budget = budget;
         select(bolt, choices.stream().filter(choice -> !choice.leftOut()).toList());
         store = opener.get();
@@ -72,10 +79,17 @@ final class FieldState {
         originals = new Originals(bolt, choices.stream().anyMatch(FieldChoice::internsStrings));
         choices.forEach(choice -> fields.put(choice.path(), new Kept(choice, new FieldPath(bolt, choice.path()))));
         fields.keySet().removeIf(path -> choices.stream().anyMatch(outer -> path.startsWith(outer.path() + ".")));
+        if (version >= FieldSettings.KEYS_VERSION) {
+            originals.allowStandIns();
+        }
+        Sources.name(bolt, fields, originals.fixtures());
         Codec surveyor = new Codec(null, originals, mutable -> { });
         fields.forEach((path, kept) -> {
             Object value = kept.field.get();
-            if (kept.obstacle == null && Shape.of(value) == null) {
+            boolean createdLater = value == null && kept.choice.has(Traits.Flag.ASSIGNED);
+            if (kept.obstacle == null && kept.choice.has(Traits.Flag.SIZE_WATCHED) && !Internals.areOpen()) {
+                kept.obstacle = "a gauge refers to it, and this JVM denies access to sun.misc.Unsafe";
+            } else if (kept.obstacle == null && Shape.of(value) == null && !createdLater) {
                 kept.obstacle = value == null ? "it is null after prepare"
                         : "it is a " + value.getClass().getTypeName() + " and not a plain HashMap or HashSet";
             }
@@ -87,7 +101,7 @@ final class FieldState {
     }
 
     /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
-    void restore(boolean dropOnChange, List<String> droppable, int version) {
+    void restore(boolean dropOnChange, List<String> droppable) {
         boolean inPieces = version >= FieldSettings.PIECES_VERSION;
         Map<String, Catalog.Line> stored = Catalog.read(store);
         snapshot = new StoredSnapshot(store, inPieces);
@@ -109,6 +123,7 @@ final class FieldState {
         restored = !stored.isEmpty();
         links = new Links(store);
         codec = new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, this::visit);
+        codec.onClaim(object -> links.knows(object) || shared.isValueOfOther(object, null));
         stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
         if (bytes != null) {
             // Some bolts compare a field with a string literal by identity.
@@ -116,7 +131,11 @@ final class FieldState {
                     .ifPresent(kept -> kept.field.set(value instanceof String text ? text.intern() : value)));
             links.restore(bytes, objects, fields, dropped);
         }
-        fields.values().stream().filter(kept -> kept.replacement == null && kept.obstacle == null).forEach(kept -> replaceMap(kept, version));
+        fields.values().stream().filter(kept -> kept.replacement == null && kept.obstacle == null).forEach(this::replaceMap);
+        for (Kept kept : fields.values()) {
+            kept.linkedKeys = null;
+            kept.choice.traits().guards().stream().filter(guard -> !fields.containsKey(guard)).forEach(guard -> growth.unguarded(kept.field.path(), guard));
+        }
         writeCatalog();
     }
 
@@ -205,24 +224,30 @@ final class FieldState {
         if (kept != null) {
             Shape stored = Shape.of(line);
             Object existing = kept.field.get();
-            if (kept.obstacle == null && stored.fits(existing)) {
-                kept.replace(open(kept, Shape.of(existing), line.map(), true));
+            boolean fits = existing == null || stored.fits(existing);
+            boolean byKey = kept.obstacle == null && fits;
+            MapTable table = open(kept, byKey && existing != null ? Shape.of(existing) : stored, line.map(), true);
+            kept.linkedKeys = table.linkedKeys();
+            if (byKey) {
+                kept.replace(table);
+                kept.retire(existing);
                 return;
             }
-            HashMap<Object, Object> entries = open(kept, stored, line.map(), true).detach();
+            HashMap<Object, Object> entries = table.detach();
             kept.field.set(stored.fits(existing) ? Shape.fill(existing, entries) : stored.plain(entries));
         }
         StoredEntries.erase(store, line.map());
     }
 
-    private void replaceMap(Kept kept, int version) {
+    private void replaceMap(Kept kept) {
         BitSet taken = new BitSet();
         fields.values().stream().map(Kept::table).filter(Objects::nonNull).forEach(table -> taken.set(table.number()));
         int number = taken.nextClearBit(1);
         Object plain = kept.field.get();
         Shape shape = Shape.of(plain);
+        kept.rejected = plain;
         if (shape == null) {
-            kept.obstacle = "its stored value is not a plain HashMap or HashSet";
+            kept.obstacle = plain == null ? "it is null" : "its stored value is not a plain HashMap or HashSet";
         } else if (!kept.isByKeyInAllVersions() && version < FieldSettings.SHAPES_VERSION) {
             kept.obstacle = "a supervisor or Nimbus could not keep it by key when the topology was submitted; upgrade them, and update the topology";
         } else if (number > Keys.MAX_MAP) {
@@ -231,16 +256,21 @@ final class FieldState {
             MapTable table = open(kept, shape, number, false);
             shape.move(plain, table);
             kept.replace(table);
+            kept.retire(plain);
+            kept.obstacle = null;
+            kept.rejected = null;
         }
     }
 
     private MapTable open(Kept kept, Shape shape, int number, boolean exists) {
-        return new MapTable(kept.choice, shape, number, exists, new MapTable.Surroundings(store, originals, shared, budget));
+        return new MapTable(kept.choice, shape, number, exists, new MapTable.Surroundings(store, originals, shared, budget,
+                version >= FieldSettings.KEYS_VERSION, table -> growth.takesMuchHeap(kept)));
     }
 
     /** Must follow each change of the way in which a field is kept. */
     private void writeCatalog() {
         tables = fields.values().stream().map(Kept::table).filter(Objects::nonNull).toArray(MapTable[]::new);
+        watched = fields.values().stream().filter(kept -> kept.watched != null).toArray(Kept[]::new);
         fields.forEach((path, kept) -> LOG.info("Bolt {} keeps its field {} as a {}", component, path, kept.how()));
         Catalog.write(store, fields.values().stream().map(kept -> kept.line("")).toList());
     }
@@ -272,8 +302,12 @@ final class FieldState {
     CompletableFuture<Void> commit(int comparisons) {
         encodingNanos = 0;
         commits++;
+        takeNewCollections();
         moveMapsToSnapshot();
         do {
+            if (mayShare()) {
+                Arrays.stream(tables).forEach(MapTable::claim);
+            }
             for (MapTable table : tables) {
                 long start = System.nanoTime();
                 table.flush(comparisons);
@@ -286,6 +320,47 @@ final class FieldState {
         CompletableFuture<Void> durable = store.commitInBackground();
         Arrays.stream(tables).forEach(MapTable::shrink);
         return durable;
+    }
+
+    /** A bolt that assigns a new map to its field, and drops the old one within that call, has only cleared it. */
+    private void takeNewCollections() {
+        for (Kept kept : fields.values()) {
+            if (!kept.hasNewCollection()) {
+                continue;
+            }
+            Object plain = kept.field.get();
+            MapTable table = kept.table();
+            if (table != null && table.isKeptByKey() && table.shape() == Shape.of(plain)) {
+                table.clear();
+                table.shape().move(plain, table);
+                kept.field.set(kept.replacement);
+            } else {
+                String before = kept.how();
+                moveMapsToSnapshot();
+                replaceMap(kept);
+                if (kept.replacement != null || !kept.how().equals(before)) {
+                    writeCatalog();
+                }
+            }
+        }
+    }
+
+    /** Values that refer to nothing, and that were only fetched, can be in a second place only if another value or the snapshot refers to them. */
+    private boolean mayShare() {
+        return Arrays.stream(tables).anyMatch(MapTable::mayShare)
+                || fields.values().stream().anyMatch(kept -> kept.replacement == null && !Codec.isPlain(kept.field.get()));
+    }
+
+    /** Is called after each call of the bolt. */
+    void showSizes() {
+        for (Kept kept : watched) {
+            kept.watched.show(kept.table().size());
+        }
+    }
+
+    /** Returns the class of a restored object that has become a copy, because this worker has no object with its name. It is null otherwise. */
+    String missedFixture() {
+        return originals.fixtures().missed();
     }
 
     /** Reports whether a cache has grown so much that the commit which shrinks it must not wait. */
@@ -308,13 +383,9 @@ final class FieldState {
             }
             boolean reassigned = kept.field.get() != kept.replacement;
             if (reassigned || table.obstacle() != null) {
-                HashMap<Object, Object> entries = table.detach();
                 kept.obstacle = reassigned ? "the bolt has assigned another object to it" : table.obstacle();
-                if (!reassigned) {
-                    kept.field.set(table.shape().plain(entries));
-                }
+                kept.giveBack();
                 StoredEntries.erase(store, table.number());
-                kept.replacement = null;
                 moved = true;
             }
         }
@@ -409,8 +480,8 @@ final class FieldState {
     /** Gives the bolt plain maps again, and leaves the store as it was at the last commit. */
     void abandon() {
         for (Kept kept : fields.values()) {
-            if (kept.replacement != null && kept.field.get() == kept.replacement) {
-                kept.field.set(kept.table().shape().plain(kept.table().detach()));
+            if (kept.replacement != null) {
+                kept.giveBack();
             }
         }
         close();

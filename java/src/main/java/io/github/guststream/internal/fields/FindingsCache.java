@@ -3,6 +3,7 @@
 package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.analysis.Finding;
+import io.github.guststream.internal.analysis.Traits;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -91,6 +92,9 @@ final class FindingsCache {
             out.writeUTF(finding.reason());
             out.writeUTF(String.join(" ", finding.holders()));
             out.writeBoolean(finding.emitted());
+            for (List<String> words : finding.traits().toLists()) {
+                out.writeUTF(String.join(" ", words));
+            }
         }
         out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
         return bytes.toByteArray();
@@ -106,9 +110,13 @@ final class FindingsCache {
         List<Finding> findings = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
             findings.add(new Finding(in.readUTF(), Finding.How.valueOf(in.readUTF()), in.readUTF(),
-                    Arrays.stream(in.readUTF().split(" ")).filter(holder -> !holder.isEmpty()).toList(), in.readBoolean()));
+                    words(in), in.readBoolean(), Traits.ofLists(words(in), words(in), words(in), words(in), words(in))));
         }
         return findings;
+    }
+
+    private static List<String> words(DataInputStream in) throws IOException {
+        return Arrays.stream(in.readUTF().split(" ")).filter(word -> !word.isEmpty()).toList();
     }
 
     private static int checksum(byte[] bytes, int length) {

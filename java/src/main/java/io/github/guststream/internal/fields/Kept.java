@@ -2,6 +2,11 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.Finding;
+import io.github.guststream.internal.analysis.Traits;
+import java.util.Map;
+import java.util.function.Function;
+
 /** One kept field. It has a replacement, or else an obstacle that says why it is part of the snapshot. */
 final class Kept {
     final FieldChoice choice;
@@ -9,6 +14,12 @@ final class Kept {
     String obstacle;
     Replacement replacement;
     SharedParts parts;
+    /** It is null unless a gauge reads the size of the object that has been replaced. */
+    WatchedSize watched;
+    /** The last object in the field that could not be kept by key. Only another one is tried again. */
+    Object rejected;
+    /** It finds the keys that {@link Links} have recorded as bytes. It is null outside a restore. */
+    Function<byte[], Object> linkedKeys;
 
     Kept(FieldChoice choice, FieldPath field) {
         this.choice = choice;
@@ -23,7 +34,43 @@ final class Kept {
 
     /** It must not have been replaced yet. */
     boolean isByKeyInAllVersions() {
-        return Shape.of(field.get()) == Shape.MAP && choice.sharing() == FieldChoice.Sharing.NONE;
+        return !choice.has(Traits.Flag.NEWLY_BY_KEY) && Shape.of(field.get()) == Shape.MAP && choice.sharing() == FieldChoice.Sharing.NONE;
+    }
+
+    /** Reports whether the bolt has put a new map or set into the field, and has dropped the previous one. */
+    boolean hasNewCollection() {
+        if (choice.obstacle() != null || !choice.has(Traits.Flag.ASSIGNED)) {
+            return false;
+        }
+        Object value = field.get();
+        return value != replacement && value != rejected && Shape.of(value) != null;
+    }
+
+    /** Empties the JDK's collection that has been replaced, and lets it tell the table's size if a gauge reads that. */
+    void retire(Object original) {
+        if (original != null && choice.has(Traits.Flag.SIZE_WATCHED)) {
+            watched = new WatchedSize(Shape.fill(original, Map.of()));
+            watched.show(table().size());
+        }
+    }
+
+    /** Puts the JDK's collection with all entries into the field again, unless the bolt has assigned another object. */
+    void giveBack() {
+        MapTable table = table();
+        boolean reassigned = field.get() != replacement;
+        if (reassigned && choice.has(Traits.Flag.ASSIGNED)) {
+            table.abandon();
+        } else if (reassigned) {
+            table.detach();
+        } else if (watched == null) {
+            field.set(table.shape().plain(table.detach()));
+        } else {
+            watched.show(0);
+            field.set(Shape.fill(watched.original, table.detach()));
+        }
+        watched = null;
+        replacement = null;
+        rejected = reassigned ? null : field.get();
     }
 
     void replace(MapTable table) {
@@ -36,7 +83,10 @@ final class Kept {
             return "snapshot, because " + obstacle;
         }
         String pin = table().pin();
-        return table().shape().word + (pin == null ? "" : ", whose values stay on the heap, because " + pin.replaceAll("\\p{Cntrl}", " "));
+        if (pin != null) {
+            return table().shape().word + ", whose values stay on the heap, because " + pin.replaceAll("\\p{Cntrl}", " ");
+        }
+        return table().shape().word + (table().hasNumberedEntries() ? ", with entries that stay on the heap, because " + Finding.NUMBERED_KEYS : "");
     }
 
     Catalog.Line line(String cost) {

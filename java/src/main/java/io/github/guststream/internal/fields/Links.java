@@ -48,6 +48,9 @@ final class Links {
         for (int i = 1; i + 2 < items.size(); i += 3) {
             Kept kept = dropped.contains(items.get(i)) ? null : fields.get(items.get(i));
             Object key = items.get(i + 1);
+            if (key instanceof byte[] link && kept != null && kept.linkedKeys != null) {
+                key = kept.linkedKeys.apply(link);
+            }
             Object value = objects.apply((Integer) items.get(i + 2));
             if (kept != null && value != null && kept.field.get() instanceof Map<?, ?> map && map.containsKey(key)) {
                 ((Map<Object, Object>) map).put(key, value);
@@ -63,6 +66,11 @@ final class Links {
                 maps.add(new Held(kept, new LinkedHashSet<>(), new LinkedHashSet<>()));
             }
         }
+    }
+
+    /** Reports whether an object is a value of such a map, or a part of one. */
+    boolean knows(Object object) {
+        return maps.stream().anyMatch(held -> held.kept.table().slotWith(object) != null);
     }
 
     /** Sees each mutable object of the snapshot, and reports whether it belongs to a map whose values may be held. */
@@ -93,7 +101,7 @@ final class Links {
             for (Slot slot : held.whole) {
                 Object value = table.valueOf(slot); // This counts as handing it out.
                 if (table.isKeptByKey()) {
-                    items.addAll(Arrays.asList(held.kept.field.path(), slot.key, encoder.numberInSnapshot(value)));
+                    items.addAll(Arrays.asList(held.kept.field.path(), table.linkTo(slot), encoder.numberInSnapshot(value)));
                 }
             }
         }

@@ -2,18 +2,17 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
-import java.util.NoSuchElementException;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The entries of one map or set: all of them in the store, and some in a {@link Cache}. A commit writes those that were put, and the mutable values
@@ -24,9 +23,15 @@ import java.util.concurrent.ConcurrentHashMap;
 final class MapTable {
     private static final Object NO_KEY = new Object();
 
-    /** What the tables of one task have in common. */
-    record Surroundings(Store store, Originals originals, SharedValues shared, CacheBudget budget) {}
+    /**
+     * What the tables of one task have in common.
+     *
+     * @param allKeys whether every worker that may run the topology can read keys of any class and length
+     * @param large gets a table whose entries will take much of the heap
+     */
+    record Surroundings(Store store, Originals originals, SharedValues shared, CacheBudget budget, boolean allKeys, Consumer<MapTable> large) {}
 
+    final Order order;
     private final int number;
     private final Shape shape;
     /** Earlier releases keep such a map in the snapshot, where its values go on sharing a mutable part after a restart. That must hold. */
@@ -35,12 +40,16 @@ final class MapTable {
     private final SharedValues shared;
     private final Cache cache;
     private final Thread executor = Thread.currentThread();
-    private int size;
+    private final Surroundings around;
+    private volatile int size;
     /** The key of the last miss, which is usually put next. */
     private Object absent = NO_KEY;
     /** The key and the slot of the last hit, which is usually put next too. */
     private Object foundKey = NO_KEY;
     private Slot found;
+    /** The key that a scan has just yielded without loading its entry, and that scan. */
+    private Object passingKey = NO_KEY;
+    private Scan passing;
     /** It is null until {@link #mirroredKeys} is called. */
     private ConcurrentHashMap.KeySetView<Object, Boolean> mirror;
     private int modifications;
@@ -54,13 +63,18 @@ final class MapTable {
         this.shape = shape;
         keepsSharedParts = shape == Shape.CONCURRENT_MAP || choice.sharing() != FieldChoice.Sharing.NONE;
         shared = around.shared;
-        stored = new StoredEntries(choice.path(), number, around.store, new Codec(around.store.get(Keys.classes(number)), around.originals, this::visit));
-        size = exists ? stored.readSize() : 0;
-        cache = new Cache(this, stored, shared, around.budget, choice.pin());
+        this.around = around;
+        stored = new StoredEntries(choice, number, around, new Codec(around.store.get(Keys.classes(number)), around.originals, this::visit));
+        cache = new Cache(this, stored, choice, around);
+        order = new Order(this, cache, stored);
+        size = exists ? stored.open(cache::admit) : 0;
+        if (shape == Shape.CONCURRENT_MAP && choice.has(Traits.Flag.KEY_SET)) {
+            mirroredKeys();
+        }
     }
 
     private void visit(Object mutable) {
-        if (shared.isShared(mutable, cache.encoding())) {
+        if (shared.isShared(mutable, cache.flusher.encoding())) {
             needsSnapshots(SharedValues.REASON);
         }
     }
@@ -116,21 +130,36 @@ final class MapTable {
         return otherWriter;
     }
 
-    synchronized int size() {
+    /** Reports whether some entries stay on the heap because of their keys. */
+    synchronized boolean hasNumberedEntries() {
+        return stored.numbered() > 0;
+    }
+
+    boolean inExecutor() {
+        return Thread.currentThread() == executor;
+    }
+
+    void takesMuchHeap() {
+        around.large.accept(this);
+    }
+
+    /** It needs no lock. */
+    int size() {
         return size;
     }
 
-    synchronized int modifications() {
+    /** Without the lock, the result is good enough to fail fast. */
+    int modifications() {
         return modifications;
     }
 
     synchronized int followedSlots() {
-        return cache.followedSlots();
+        return cache.followed().size() + stored.numbered();
     }
 
     /** Returns some of the mutable values on the heap, without counting them as handed out. */
     synchronized List<Object> mutableValues(int limit) {
-        return cache.followedValues(limit);
+        return cache.followed().stream().filter(Slot::isOnHeap).limit(limit).map(slot -> slot.value).toList();
     }
 
     synchronized Object get(Object key, Object otherwise) {
@@ -140,31 +169,79 @@ final class MapTable {
 
     /** Returns a key's slot, which it loads if necessary, or null. */
     synchronized Slot find(Object key) {
-        if (key == foundKey && !found.evicted && !found.removed) {
+        if (key == foundKey && found.isOnHeap()) {
             return found;
         }
-        Slot slot = cache.resident.get(key);
+        Scan scan = key == passingKey ? passing : null;
+        passingKey = NO_KEY;
+        Slot slot = find(key, scan);
         if (slot != null) {
+            remember(key, slot);
+        }
+        return slot;
+    }
+
+    /** An object that the bolt changes between two look-ups is another key. */
+    private void remember(Object key, Slot slot) {
+        if (key == slot.key || Codec.isImmutable(key)) {
             foundKey = key;
             found = slot;
-            slot.used = true;
+        }
+    }
+
+    /** The scan is the one that has just come to the key, or null. The caller holds the lock. */
+    Slot find(Object key, Scan scan) {
+        Slot slot = cache.get(key, scan);
+        if (slot != null) {
+            slot.used |= scan == null;
             return slot;
-        }
-        if (cache.resident.size() == size || key == absent || !StoredEntries.isStorable(key)) {
+        } else if (cache.resident.size() == size || key == absent) {
             return null;
         }
-        byte[] bytes = stored.read(key);
-        if (bytes == null) {
-            absent = key;
+        KeyForms.Form form = stored.forms.of(key);
+        if (form == KeyForms.Form.UNKNOWN) {
+            loadAll("only the method equals of a " + key.getClass().getName() + " can tell which key it is");
+            return cache.get(key, null);
+        }
+        StoredEntries.Entry entry = form.hasBytes() ? stored.read(key) : null;
+        if (entry == null) {
+            absent = Codec.isImmutable(key) ? key : NO_KEY;
             return null;
         }
-        return cache.admit(key, stored.decode(bytes));
+        return cache.load(entry, scan);
+    }
+
+    private void loadAll(String reason) {
+        cache.holdAll(reason);
+        cache.keepVisited();
+        for (Scan scan = order.scan(true); scan.advance();) {
+            scan.slot();
+        }
+    }
+
+    /** Returns the form in which {@link Links} record a slot's key. */
+    synchronized Object linkTo(Slot slot) {
+        return KeyForms.isSimple(slot.key) ? slot.key : stored.keyOf(slot);
+    }
+
+    /** Returns what finds the keys for the results of {@link #linkTo} that are bytes. It gives an object that is no key if the entry is gone. */
+    synchronized Function<byte[], Object> linkedKeys() {
+        Map<Long, Object> numbered = new HashMap<>();
+        for (Slot slot : cache.resident) {
+            if (slot instanceof Slot.Numbered entry) {
+                numbered.put(entry.number, entry.key);
+            }
+        }
+        return link -> {
+            Object key = stored.decodeKey(link);
+            return key instanceof long[] entry ? numbered.getOrDefault(entry[0], NO_KEY) : key;
+        };
     }
 
     /** Returns the slot whose value is an object, or has had it as a part at the last flush, or null. */
     synchronized Slot slotWith(Object mutable) {
         Slot slot = shared.slotOf(mutable, this);
-        return slot == null ? cache.slotWithPart(mutable) : slot;
+        return slot == null ? cache.flusher.slotWithPart(mutable) : slot;
     }
 
     void forgetLastHit() {
@@ -173,12 +250,29 @@ final class MapTable {
     }
 
     /** Returns the present value of a slot that an iteration has yielded. */
-    synchronized Object valueOf(Slot yielded) {
-        Slot slot = yielded.latest();
-        if (slot.removed) {
+    synchronized Object valueOf(Slot slot) {
+        if (slot.isRemoved()) {
             return slot.value;
         }
-        return slot.evicted ? get(slot.key, slot.value) : handOut(slot);
+        return slot.isOnHeap() ? handOut(slot) : get(slot.key, slot.value);
+    }
+
+    /** Records that a scan gives the bolt a key. Its slot is null unless it has been loaded. The caller holds the lock. */
+    void handOutKey(Object key, Slot slot, Scan scan) {
+        if (slot == null) {
+            passingKey = key;
+            passing = scan;
+            return;
+        }
+        remember(key, slot);
+        if (slot instanceof Slot.Numbered && !Codec.isImmutable(key)) {
+            touch(slot);
+        }
+    }
+
+    /** Records that the bolt may keep a slot as a Map.Entry until the end of its call. The caller holds the lock. */
+    void handOutEntry() {
+        cache.evictedEntries.expect();
     }
 
     private Object handOut(Slot slot) {
@@ -189,22 +283,28 @@ final class MapTable {
     }
 
     private void touch(Slot slot) {
-        if (slot.mutable && Thread.currentThread() != executor) {
+        if (slot.mutable && !inExecutor()) {
             cache.pin("the thread " + Thread.currentThread().getName() + " uses them");
         }
         cache.touch(slot);
     }
 
     synchronized Object put(Object key, Object value) {
-        noteWriter();
         Slot slot = find(key);
         if (slot == null) {
-            touch(insert(key, value));
+            insert(key, value);
             return null;
         }
+        return replace(slot, value);
+    }
+
+    /** Gives a slot that is on the heap a value, and returns the previous one. The caller holds the lock. */
+    Object replace(Slot slot, Object value) {
+        noteWriter();
         Object previous = slot.value;
         if (previous != value) {
             cache.assign(slot, value);
+            cache.flusher.notePut(slot);
         }
         touch(slot);
         return previous;
@@ -214,24 +314,31 @@ final class MapTable {
     synchronized boolean add(Object key) {
         boolean isNew = find(key) == null;
         if (isNew) {
-            noteWriter();
-            touch(insert(key, Boolean.TRUE));
+            insert(key, Boolean.TRUE);
         }
         return isNew;
     }
 
-    private Slot insert(Object key, Object value) {
-        if (!StoredEntries.isStorable(key)) {
-            needsSnapshots(key instanceof String ? "it has a very long key" : "equal keys of " + key.getClass().getName() + " may have different bytes");
+    private void insert(Object key, Object value) {
+        if (!around.allKeys && !KeyForms.isSimple(key)) {
+            needsSnapshots("a supervisor or Nimbus could not store such keys singly when the topology was submitted; upgrade them, and update the topology");
         }
-        Slot slot = cache.admit(key, value);
+        keysChanged();
+        Slot slot = stored.newSlot(key);
+        cache.admit(slot, value);
+        cache.flusher.notePut(slot);
         absent = NO_KEY;
         size++;
-        modifications++;
         if (mirror != null) {
             mirror.add(key);
         }
-        return slot;
+        touch(slot);
+    }
+
+    private void keysChanged() {
+        noteWriter();
+        modifications++;
+        order.keysChanged();
     }
 
     synchronized Object remove(Object key) {
@@ -239,60 +346,69 @@ final class MapTable {
         if (slot == null) {
             return null;
         }
-        cache.resident.remove(key);
-        delete(slot);
+        remove(slot);
         return slot.value;
     }
 
-    /** Completes the removal of a slot that is no longer resident. */
-    private void delete(Slot slot) {
-        noteWriter();
-        cache.forget(slot);
-        slot.removed = true;
+    /** Removes a slot that is on the heap. The caller holds the lock. */
+    void remove(Slot slot) {
+        keysChanged();
+        cache.remove(slot);
         size--;
-        modifications++;
         if (mirror != null) {
             mirror.remove(slot.key);
         }
-        if (!detached && StoredEntries.isStorable(slot.key)) {
-            stored.delete(slot.key);
+        if (!detached) {
+            stored.delete(slot);
         }
     }
 
     synchronized void clear() {
-        if (cache.resident.size() < size) {
+        keysChanged();
+        cache.resident.forEach(this::remove);
+        cache.visits.take().stream().filter(Slot::isOnHeap).forEach(this::remove);
+        if (size > 0) {
             stored.deleteAll();
         }
-        cache.resident.values().forEach(this::delete);
-        cache.resident.clear();
         cache.evictedEntries.removeAll();
         if (mirror != null) {
             mirror.clear();
         }
         size = 0;
-        modifications++;
     }
 
     private void noteWriter() {
-        if (Thread.currentThread() != executor) {
+        if (!inExecutor()) {
             otherWriter = Thread.currentThread().getName();
         }
     }
 
-    /** Returns a set on the heap that has all keys from now on. Its caller must not change it. */
+    /** Returns a set on the heap that has all keys from now on. Its caller must not change it. Its order is then that of all views. */
     synchronized ConcurrentHashMap.KeySetView<Object, Boolean> mirroredKeys() {
         if (mirror == null) {
             ConcurrentHashMap.KeySetView<Object, Boolean> keys = ConcurrentHashMap.newKeySet();
-            scan().forEachRemaining(slot -> keys.add(slot.key));
+            for (Scan scan = order.scan(true); scan.advance();) {
+                keys.add(scan.peekKey());
+            }
             mirror = keys;
         }
         return mirror;
     }
 
+    /** Reports whether a value may have come to be in a second place since the last flush. */
+    synchronized boolean mayShare() {
+        return cache.flusher.mayShare();
+    }
+
+    /** Lets the encoding of all of the task's fields recognize the values that have been handed out. */
+    synchronized void claim() {
+        cache.flusher.claim();
+    }
+
     /** Hands the changes to the store. It also compares some other mutable values with their stored bytes. */
     synchronized void flush(int comparisons) {
         if (obstacle == null) {
-            cache.flush(comparisons);
+            cache.flusher.flush(comparisons);
             stored.writeRecords(size);
         }
     }
@@ -301,19 +417,27 @@ final class MapTable {
     synchronized void shrink() {
         if (isKeptByKey()) {
             cache.shrink();
+            passingKey = NO_KEY;
+            passing = null;
         }
     }
 
     /** Loads all entries, and uses the store no more. It returns them as a plain map. */
     synchronized HashMap<Object, Object> detach() {
+        HashMap<Object, Object> plain = new HashMap<>();
+        loadAll("the map is no longer kept by key");
+        cache.resident.forEach(slot -> plain.put(slot.key, slot.value));
+        abandon();
+        return plain;
+    }
+
+    /** Uses the store no more, because the bolt has dropped the map. Unless the analysis has shown that, all entries must have been loaded. */
+    synchronized void abandon() {
         detached = true;
         close();
-        HashMap<Object, Object> plain = new HashMap<>();
-        slots().forEachRemaining(slot -> {
-            plain.put(slot.key, slot.value);
-            shared.release(slot);
-        });
-        return plain;
+        cache.resident.forEach(slot -> slot.owner = false);
+        cache.visits.all().forEach(slot -> slot.owner = false);
+        shared.leave(this);
     }
 
     /** Gives up the cache's part of the budget. */
@@ -321,82 +445,13 @@ final class MapTable {
         cache.close();
     }
 
-    /** Iterates over all entries. Its caller holds the lock and checks {@link #modifications}. */
-    synchronized Iterator<Slot> slots() {
-        if (cache.resident.size() < size || Thread.currentThread() != executor) {
-            return scan();
-        }
-        // Nothing is evicted meanwhile, because only a new entry or the end of the bolt's call could cause that.
-        Iterator<Slot> slots = cache.resident.values().iterator();
-        return new Iterator<>() {
-            private Slot last;
-
-            @Override
-            public boolean hasNext() {
-                return slots.hasNext();
-            }
-
-            @Override
-            public Slot next() {
-                last = slots.next();
-                return last;
-            }
-
-            @Override
-            public void remove() {
-                slots.remove();
-                delete(last);
-            }
-        };
+    /** Begins a scan in the order of all views. Unless it is to be robust, its caller checks {@link #modifications}. */
+    synchronized Scan scan(boolean robust) {
+        return mirror == null ? order.scan(robust || !inExecutor()) : order.scanOf(mirror);
     }
 
-    /** Iterates over all entries, whatever happens to the map meanwhile. Its caller holds the lock for each step. */
-    synchronized Iterator<Slot> scan() {
-        return new Scan();
-    }
-
-    /** Yields the keys that were resident at its start, and then the store's other ones. */
-    private final class Scan implements Iterator<Slot> {
-        private final Set<Object> wereResident = new HashSet<>(cache.resident.keySet());
-        private final Iterator<Object> first = wereResident.iterator();
-        private final Iterator<Object> others = wereResident.size() < size ? stored.keys() : Collections.emptyIterator();
-        private final int modificationsAtStart = modifications;
-        private int left = size;
-        private Slot next;
-        private Object last = NO_KEY;
-
-        @Override
-        public boolean hasNext() {
-            boolean complete = left == 0 && modifications == modificationsAtStart;
-            while (next == null && first.hasNext()) {
-                next = find(first.next());
-            }
-            while (next == null && !complete && others.hasNext()) {
-                Object key = others.next();
-                next = wereResident.contains(key) ? null : find(key);
-            }
-            return next != null;
-        }
-
-        @Override
-        public Slot next() {
-            if (!hasNext()) {
-                throw new NoSuchElementException();
-            }
-            Slot slot = next;
-            next = null;
-            last = slot.key;
-            left--;
-            return slot;
-        }
-
-        @Override
-        public void remove() {
-            if (last == NO_KEY) {
-                throw new IllegalStateException();
-            }
-            MapTable.this.remove(last);
-            last = NO_KEY;
-        }
+    /** Gives the entries the order of some keys, which they have had in the JDK's map. */
+    synchronized void fixOrder(List<Object> keys) {
+        order.fix(keys);
     }
 }

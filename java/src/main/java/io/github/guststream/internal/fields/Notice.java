@@ -19,6 +19,11 @@ final class Notice extends RuntimeException {
         return new Notice("notice", message);
     }
 
+    /** Says that state approaches the limit of a snapshot or of the heap. */
+    static Notice ofGrowth(String message) {
+        return new Notice("large", message);
+    }
+
     /** Names the stored state with which a bolt has just crashed. */
     static Notice ofRestoredState(String message) {
         return new Notice("restored", message);

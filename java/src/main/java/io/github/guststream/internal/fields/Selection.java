@@ -6,6 +6,7 @@ import io.github.guststream.internal.analysis.Analysis;
 import io.github.guststream.internal.analysis.AnalysisException;
 import io.github.guststream.internal.analysis.Finding;
 import io.github.guststream.internal.analysis.InputUse;
+import io.github.guststream.internal.analysis.Traits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +63,13 @@ final class Selection {
         List<FieldChoice> choices = new ArrayList<>();
         List<Finding> findings = findings(new Question(component, bolt.getClass(), submitted.classes(), settings), cache);
         boolean interns = findings.contains(COMPARES_STRINGS);
+        // Releases up to 0.5.0 have kept the fields of such a bolt, and what they have stored stays kept.
+        boolean unadvised = settings.auto() && findings.stream().anyMatch(finding -> finding.has(Traits.Flag.UNADVISED));
+        if (unadvised) {
+            LOG.warn("Bolt {} keeps only the fields that it has stored before, because it has a field that gust explain refuses", component);
+        }
         for (Finding finding : findings) {
+            boolean leftOut = finding.isLeftOut() || unadvised;
             if (finding.how() == Finding.How.REFUSED) {
                 throw new FieldException(finding.path(), finding.reason(), "Remove the field from " + FieldSettings.KEY + "; gust explain lists the others.");
             } else if (finding.isMap() || finding.how() == Finding.How.MAP_LEFT_OUT) {
@@ -70,10 +77,10 @@ final class Selection {
                 if (obstacle == null && finding.emitted()) {
                     obstacle = receivers.obstacle();
                 }
-                choices.add(new FieldChoice(finding.path(), obstacle, pin(finding), sharing(finding), finding.isLeftOut(), interns));
+                choices.add(new FieldChoice(finding.path(), obstacle, pin(finding), sharing(finding), leftOut, interns, finding.traits()));
             } else if (finding.canBeKept() || finding.isLeftOut()) {
                 String obstacle = finding.isLeftOut() ? "it is not a map that can be replaced" : finding.reason();
-                choices.add(new FieldChoice(finding.path(), obstacle, null, FieldChoice.Sharing.NONE, finding.isLeftOut(), interns));
+                choices.add(new FieldChoice(finding.path(), obstacle, null, FieldChoice.Sharing.NONE, leftOut, interns, finding.traits()));
             }
         }
         return choices;
@@ -129,8 +136,20 @@ final class Selection {
         if (question.settings == null) {
             return analysis.position().stream().map(path -> new Finding(path, Finding.How.NOT_COVERED, "")).toList();
         }
-        List<Finding> fields = question.settings.auto() ? analysis.changedFields() : named(analysis, question.settings.paths());
+        List<Finding> fields = question.settings.auto() ? selected(analysis) : named(analysis, question.settings.paths());
         return analysis.comparesStrings() ? Stream.concat(fields.stream(), Stream.of(COMPARES_STRINGS)).toList() : fields;
+    }
+
+    /** An unadvised field is judged like a named one, in case it has been stored before. */
+    private static List<Finding> selected(Analysis analysis) {
+        List<Finding> changed = analysis.changedFields();
+        return changed.stream().map(finding -> !finding.has(Traits.Flag.UNADVISED) ? finding
+                : analysis.field(finding.path()).among(changed).with(finding.traits())).map(Selection::unlessRefusedOnlyNow).toList();
+    }
+
+    private static Finding unlessRefusedOnlyNow(Finding finding) {
+        boolean onlyNow = finding.has(Traits.Flag.UNADVISED) && finding.how() == Finding.How.REFUSED;
+        return onlyNow ? new Finding(finding.path(), Finding.How.NOT_COVERED, finding.reason()).with(finding.traits()) : finding;
     }
 
     private static List<Finding> named(Analysis analysis, List<String> paths) {
@@ -163,7 +182,7 @@ final class Selection {
             return new Finding(path, Finding.How.REFUSED, refusal);
         }
         Finding finding = analysis.field(path);
-        return finding.canBeKept() ? finding : new Finding(path, Finding.How.SNAPSHOT, finding.reason());
+        return finding.canBeKept() ? finding : new Finding(path, Finding.How.SNAPSHOT, finding.reason()).with(finding.traits());
     }
 
     private static void logChoice(String component, List<Finding> found) {
@@ -173,7 +192,7 @@ final class Selection {
     }
 
     static String asConfiguration(String component, List<Finding> found) {
-        boolean refused = found.stream().anyMatch(finding -> finding.how() == Finding.How.REFUSED);
+        boolean refused = found.stream().anyMatch(finding -> finding.how() == Finding.How.REFUSED || finding.has(Traits.Flag.UNADVISED));
         return FieldSettings.KEY + ": {" + quote(component) + ": "
                 + found.stream().filter(finding -> finding.canBeKept() && !refused).map(finding -> quote(finding.path())).toList() + "}";
     }

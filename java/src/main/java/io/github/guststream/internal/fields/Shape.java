@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,6 +87,7 @@ enum Shape {
 
     /** Moves the content of the JDK's collection into a table, so that the heap need not hold both. */
     void move(Object plain, MapTable table) {
+        List<Object> order = Arrays.asList((isSet() ? (Collection<?>) plain : ((Map<?, ?>) plain).keySet()).toArray());
         Iterator<?> members = isSet() ? ((Collection<?>) plain).iterator() : ((Map<?, ?>) plain).entrySet().iterator();
         while (members.hasNext()) {
             Object member = members.next();
@@ -96,5 +98,6 @@ enum Shape {
             }
             members.remove();
         }
+        table.fixOrder(order);
     }
 }

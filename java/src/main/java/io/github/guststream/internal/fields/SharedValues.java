@@ -2,60 +2,79 @@
 
 package io.github.guststream.internal.fields;
 
-import java.util.IdentityHashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Notices when a mutable value of a map is also stored elsewhere. A recovery would make two objects of it, unless both are in the snapshot. */
 final class SharedValues {
     static final String REASON = "it shares objects with other entries or fields";
 
-    private record Owner(MapTable table, Slot slot) {}
+    private record OfTable(MapTable table, Owners owners) {}
 
-    private final Map<Object, Owner> owners = new IdentityHashMap<>();
+    private final List<OfTable> tables = new ArrayList<>();
     private volatile boolean used;
 
-    /** Records that a slot has its value. */
+    /** Records that a slot has its value, unless another one has it already. */
     synchronized void claim(MapTable table, Slot slot) {
-        Owner owner = owners.get(slot.value);
-        if (owner == null) {
-            owners.put(slot.value, new Owner(table, slot));
+        if (holderOf(slot.value) == null) {
+            ownersOf(table).add(slot);
             slot.owner = true;
             used = true;
         }
     }
 
-    synchronized void release(Slot slot) {
-        Owner owner = owners.get(slot.value);
-        if (owner != null && owner.slot == slot) {
-            owners.remove(slot.value);
-        }
+    /** The slot must be an owner. */
+    synchronized void release(MapTable table, Slot slot) {
+        ownersOf(table).remove(slot);
         slot.owner = false;
+    }
+
+    /** Forgets a table that is no longer kept by key. */
+    synchronized void leave(MapTable table) {
+        tables.removeIf(known -> known.table == table);
+    }
+
+    private Owners ownersOf(MapTable table) {
+        for (int i = 0; i < tables.size(); i++) {
+            if (tables.get(i).table == table) {
+                return tables.get(i).owners;
+            }
+        }
+        tables.add(new OfTable(table, new Owners()));
+        return ownersOf(table);
+    }
+
+    private OfTable holderOf(Object value) {
+        for (int i = 0; i < tables.size(); i++) {
+            if (tables.get(i).owners.get(value) != null) {
+                return tables.get(i);
+            }
+        }
+        return null;
     }
 
     /** Checks an object that is being encoded for a slot, or for the snapshot if that is null. It reports whether another slot has it. */
     boolean isShared(Object mutable, Slot encoded) {
         boolean own = encoded != null && encoded.owner && encoded.value == mutable;
-        return used && !own && hasOtherOwner(mutable, encoded);
+        MapTable other = used && !own ? otherHolder(mutable, encoded) : null;
+        if (other != null) {
+            other.needsSnapshots(REASON);
+        }
+        return other != null;
     }
 
     /** Returns the slot of a table that has an object as its value, or null. */
     synchronized Slot slotOf(Object object, MapTable table) {
-        Owner owner = owners.get(object);
-        return owner != null && owner.table == table ? owner.slot : null;
+        return ownersOf(table).get(object);
     }
 
     /** Is like {@link #isShared}, but has no effect. */
-    synchronized boolean isValueOfOther(Object object, Slot encoded) {
-        Owner owner = owners.get(object);
-        return owner != null && owner.slot != encoded;
+    boolean isValueOfOther(Object object, Slot encoded) {
+        return used && otherHolder(object, encoded) != null;
     }
 
-    private synchronized boolean hasOtherOwner(Object mutable, Slot encoded) {
-        Owner owner = owners.get(mutable);
-        if (owner == null || owner.slot == encoded) {
-            return false;
-        }
-        owner.table.needsSnapshots(REASON);
-        return true;
+    private synchronized MapTable otherHolder(Object object, Slot encoded) {
+        OfTable holder = holderOf(object);
+        return holder == null || holder.owners.get(object) == encoded ? null : holder.table;
     }
 }

@@ -2,12 +2,22 @@
 
 package io.github.guststream.internal.fields;
 
-/** An entry of a {@link MapTable} that is on the heap. The table's lock guards it. */
-final class Slot {
+/** An entry of a {@link MapTable} that is on the heap. The table's lock guards it. It takes 40 bytes, and a further field would make that 48. */
+class Slot {
+    /** The places of a slot. One that is visited has been loaded by a scan, and stays only until the next commit. */
+    static final byte RESIDENT = 0;
+    static final byte VISITED = 1;
+    static final byte EVICTED = 2;
+    static final byte REMOVED = 3;
+
     final Object key;
+    final int hash;
     Object value;
+    /** The next one in its bucket of a {@link Slots}. */
+    Slot next;
     /** The estimated heap of the whole entry, in bytes. */
     int weight;
+    byte place;
     /** Whether the next commit must look at it. */
     boolean dirty;
     /** Whether it was used since the last eviction. */
@@ -16,30 +26,33 @@ final class Slot {
     boolean mutable;
     /** Whether the bolt has had its mutable value, and so may change that in place. */
     boolean followed;
-    /** Whether its value has changed without being handed out, so that the bolt must have kept a reference. */
-    boolean retained;
     /** Whether {@link SharedValues} knows it as the holder of its value. */
     boolean owner;
+    /** Whether the store has its key. */
+    boolean inStore;
     /** How many more commits write it without first comparing it with its stored bytes. */
     byte blindWrites;
-    /** The number of the last flush that it was dirty in. */
-    int flush;
-    boolean evicted;
-    boolean removed;
-    /** Whether the bolt has had a Map.Entry for it. */
-    boolean hasEntry;
-    /** The slot that has taken its place after its eviction, or null. Only a slot with an entry gets one. */
-    Slot successor;
+
+    /** An entry whose key cannot be found by its bytes. It is stored under a number, and never leaves the heap. */
+    static final class Numbered extends Slot {
+        final long number;
+
+        Numbered(Object key, long number) {
+            super(key);
+            this.number = number;
+        }
+    }
 
     Slot(Object key) {
         this.key = key;
+        hash = Slots.hash(key);
     }
 
-    Slot latest() {
-        Slot latest = this;
-        while (latest.successor != null) {
-            latest = latest.successor;
-        }
-        return latest;
+    boolean isRemoved() {
+        return place == REMOVED;
+    }
+
+    boolean isOnHeap() {
+        return place <= VISITED;
     }
 }

@@ -42,4 +42,9 @@ public final class Keys {
     public static byte[] size(int map) {
         return new byte[] {RECORD, 3, (byte) map};
     }
+
+    /** Returns the key of the record that a map has if some of its entries are numbered, or have keys of the topology's classes. */
+    public static byte[] keyForms(int map) {
+        return new byte[] {RECORD, 9, (byte) map};
+    }
 }

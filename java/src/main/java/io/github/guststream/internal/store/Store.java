@@ -3,6 +3,7 @@
 package io.github.guststream.internal.store;
 
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -19,6 +20,12 @@ public interface Store extends AutoCloseable {
 
     /** Yields each key that exists now once. Changes during the iteration may or may not show in the values. */
     Iterator<Map.Entry<byte[], byte[]>> entries();
+
+    /**
+     * Is like {@link #entries}, but yields only the keys that begin with a byte, in an order that depends on the keys alone. Some further keys take
+     * their places in that order, with empty values.
+     */
+    Iterator<Map.Entry<byte[], byte[]>> sortedEntries(byte first, List<byte[]> further);
 
     /** Makes all changes durable in one write, on every replica. It does nothing if there are none. */
     void commit();

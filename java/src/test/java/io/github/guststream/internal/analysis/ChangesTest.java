@@ -66,16 +66,17 @@ class ChangesTest {
     Stream<DynamicTest> leavesOutWhatIsNoState(@TempDir Path dir) throws IOException {
         expect("Lookup", "", "Map<String, Long> m = new HashMap<>(); public void cleanup() { m.clear(); }", "m.put(\"\", 1L);",
                 "new ArrayList<>(m.keySet()).remove(k); m.get(k);");
-        expect("Tools", "", "Random r = new Random(); java.text.DateFormat f = new java.text.SimpleDateFormat();"
+        expect("Tools", "counters NOT_COVERED", "Random r = new Random(); java.text.DateFormat f = new java.text.SimpleDateFormat();"
                 + "org.apache.storm.metric.api.MultiCountMetric metric = new org.apache.storm.metric.api.MultiCountMetric();"
                 + "Map<String, com.codahale.metrics.Counter> counters = new HashMap<>();", "",
                 "r.setSeed(1); f.setLenient(true); metric.scope(k).incr(); counters.computeIfAbsent(k, x -> new com.codahale.metrics.Counter()).inc();");
-        expect("LazySocket", "n LEFT_OUT", "java.net.Socket s; int n;", "", "if (s == null) s = new java.net.Socket(); n++;");
+        expect("LazySocket", "s NOT_COVERED, n LEFT_OUT", "java.net.Socket s; int n;", "", "if (s == null) s = new java.net.Socket(); n++;");
         expect("Clock", "due NOT_COVERED, spent LEFT_OUT", "long due, spent;", "",
                 "long now = System.nanoTime(); due = now + 5; spent = System.nanoTime() - now;");
         expect("Expiring", "m NOT_COVERED", "org.apache.storm.utils.TimeCacheMap<String, Long> m;", "m = new org.apache.storm.utils.TimeCacheMap<>(1);",
                 "m.put(k, 1L);");
-        expect("Temporaries", "n LEFT_OUT", "StringTokenizer words; java.util.regex.Matcher m; Tuple input; int n;", "",
+        expect("Temporaries", "words NOT_COVERED, m NOT_COVERED, input NOT_COVERED, n LEFT_OUT",
+                "StringTokenizer words; java.util.regex.Matcher m; Tuple input; int n;", "",
                 "input = t; words = new StringTokenizer(input.getString(0)); while (words.hasMoreTokens()) {"
                 + "m = java.util.regex.Pattern.compile(k).matcher(words.nextToken()); if (m.find()) n++; }");
         expect("Started", "on NOT_COVERED, n LEFT_OUT", "boolean on; int n;", "", "if (!on) new Thread().start(); on = true; n++;");

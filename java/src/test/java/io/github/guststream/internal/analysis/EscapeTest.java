@@ -44,7 +44,8 @@ class EscapeTest {
         snapshot("Either", "TreeMap", field, "m = context == null ? new HashMap<>() : new TreeMap<>();", "");
         snapshot("Wrapped", "not a plain", field, "m = Collections.synchronizedMap(new HashMap<>());", "");
         snapshot("Given", "may keep a reference", field + "Given(Map<String, Long> given) { m = given; }", "", "");
-        snapshot("Reassigned", "assigns another", COUNTS, "", "m = new HashMap<>();");
+        expect(How.COMPACT_MAP, "", "Reassigned", COUNTS, "", "m = new HashMap<>();");
+        snapshot("Rotated", "field last", COUNTS + "Object last;", "", "last = m; m = new HashMap<>();");
         expect(How.COMPACT_MAP, "", "Factory", field + "Object other; static Map<String, Long> make() { return new HashMap<>(); }",
                 "m = make(); other = make();", "");
         expect(How.COMPACT_MAP, "", "Guava", field, "m = org.apache.storm.shade.com.google.common.collect.Maps.newHashMap();", "");
@@ -186,7 +187,7 @@ class EscapeTest {
         snapshot("Bulk", "reduceValues", declared, "", "m.reduceValues(1, Long::sum);");
         snapshot("Cast", "casts", asMap, "", "((ConcurrentHashMap<String, Long>) m).mappingCount();");
         snapshot("OfMap", "view", "Set<String> m = new ConcurrentHashMap<String, Long>().keySet(1L);", "", "m.add(k);");
-        snapshot("Compound", "elements", "Set<List<String>> m = new HashSet<>();", "", "m.add(new ArrayList<>());");
+        expect(How.COMPACT_MAP, "the worker decides", "Compound", "Set<List<String>> m = new HashSet<>();", "", "m.add(new ArrayList<>());");
         snapshot("EmittedSet", "emitted", "Set<String> m = new HashSet<>();", "", "m.add(k); out.emit(new Values(m));");
         snapshot("Ordered", "LinkedHashSet", "Set<String> m = new LinkedHashSet<>();", "", "m.add(k);");
     }

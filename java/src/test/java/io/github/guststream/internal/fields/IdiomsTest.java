@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Calendar;
 import java.util.Comparator;
+import java.util.GregorianCalendar;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +105,17 @@ class IdiomsTest {
         List<Integer> top = all.subList(0, 1);
         all.clear();
         Task.assertFatal(() -> restored(top), "field extra", "sublist");
+    }
+
+    @Test
+    void aCommitDoesNotCompleteACalendar() {
+        Task task = new Task("extra");
+        Ranker bolt = task.start(new Ranker());
+        Calendar calendar = new GregorianCalendar(2023, Calendar.JANUARY, 31);
+        task.commit(() -> bolt.extra = calendar);
+        task.commit(() -> calendar.set(Calendar.MONTH, Calendar.FEBRUARY));
+        calendar.set(Calendar.DAY_OF_MONTH, 1);
+        assertEquals(Calendar.FEBRUARY, calendar.get(Calendar.MONTH));
     }
 
     @Test

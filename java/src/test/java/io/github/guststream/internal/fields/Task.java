@@ -5,6 +5,7 @@ package io.github.guststream.internal.fields;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.store.MemoryStore;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -51,9 +52,12 @@ final class Task {
     List<String> paths;
     List<String> leftOut = List.of();
     String obstacle;
+    Traits traits = Traits.NONE;
     Function<Object, List<FieldChoice>> choices =
-            user -> paths.stream().map(path -> new FieldChoice(path, obstacle, null, FieldChoice.Sharing.NONE, leftOut.contains(path), false)).toList();
+            user -> paths.stream().map(path -> new FieldChoice(path, obstacle, null, FieldChoice.Sharing.NONE, leftOut.contains(path), false,
+                    traits)).toList();
     long cacheBytes = 64 << 20;
+    long heapBytes = 1 << 30;
     /** It gets the values of each emit. */
     Consumer<List<?>> emits = values -> { };
     IBolt bolt;
@@ -69,7 +73,7 @@ final class Task {
         bolt = next;
         store = store.reopen();
         ExecutorCommits.current().tasks.clear();
-        CacheBudget budget = new CacheBudget(cacheBytes);
+        CacheBudget budget = new CacheBudget(cacheBytes, heapBytes);
         wrapper = new FieldBolt(bolt, "count", settings, new FieldBolt.Environment((c, context) -> store,
                 (user, receivers) -> choices.apply(user), () -> now, budget));
         wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, this::collect)));

@@ -5,9 +5,12 @@ package io.github.guststream.internal.store;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** A store for tests. What it has not committed is missing from {@link #reopen}, as after a crash. */
@@ -89,6 +92,15 @@ public final class MemoryStore implements Store {
         all.putAll(inFlight);
         all.putAll(changes);
         return all.entrySet().stream().filter(e -> e.getValue() != null).map(e -> Map.entry(e.getKey().array(), e.getValue())).iterator();
+    }
+
+    @Override
+    public Iterator<Map.Entry<byte[], byte[]>> sortedEntries(byte first, List<byte[]> further) {
+        Map<byte[], byte[]> sorted = new TreeMap<>(Arrays::compare);
+        entries().forEachRemaining(entry -> sorted.put(entry.getKey(), entry.getValue()));
+        further.forEach(key -> sorted.put(key, new byte[0]));
+        sorted.keySet().removeIf(key -> key[0] != first);
+        return sorted.entrySet().iterator();
     }
 
     @Override

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** What the application's code compares by identity, and so could tell from a copy. */
+final class Comparisons {
+    /** A string or a number may have one of these types too. */
+    private static final Pattern GENERAL = Pattern.compile("java/(lang/(Object|Number|Comparable|CharSequence)|io/Serializable)");
+
+    private final Heap heap;
+    private final Classes classes;
+    private final Node objects;
+    /** The classes of values, which the analysis does not follow. */
+    private final Set<String> valueTypes = new HashSet<>();
+    /** The operands of the comparisons whose types do not show whether they compare values. */
+    private final List<List<Node>> undecided = new ArrayList<>();
+
+    Comparisons(Heap heap) {
+        this.heap = heap;
+        classes = heap.classes;
+        objects = heap.node();
+    }
+
+    /** Notes a comparison with == or !=. */
+    void add(Statement comparison, List<Node> operands) {
+        operands.forEach(operand -> operand.flowTo(objects));
+        List<Variable> all = comparison.operands().stream().flatMap(operand -> operand.definitions(heap.budget).stream()).toList();
+        boolean ofValues = comparison.operands().stream().allMatch(operand -> operand.definitions(heap.budget).stream().anyMatch(this::mayBeValue));
+        if (!ofValues || all.stream().noneMatch(this::mayBeStored)) {
+            return;
+        }
+        List<String> types = all.stream().map(variable -> variable.type).filter(type -> type != null && classes.isValue(type)).toList();
+        valueTypes.addAll(types);
+        if (types.isEmpty()) {
+            undecided.add(operands);
+        }
+    }
+
+    /** Notes a collection that compares its keys by identity. */
+    void add(Instance identityMap) {
+        identityMap.keys().flowTo(objects);
+        identityMap.elements().flowTo(objects);
+        undecided.add(List.of(identityMap.keys()));
+    }
+
+    private boolean mayBeValue(Variable variable) {
+        if (variable.type == null || variable.type.equals("java/lang/Class")) {
+            return false;
+        }
+        return classes.isValue(variable.type) || GENERAL.matcher(variable.type).matches();
+    }
+
+    private boolean mayBeStored(Variable variable) {
+        if (variable.constant) {
+            return false;
+        }
+        return variable.producer == null || classes.role(variable.producer) == Role.DATA;
+    }
+
+    boolean include(Instance object) {
+        return objects.objects.contains(object);
+    }
+
+    /** Reports whether the bolt may compare a string or a number that has one of some declared types. */
+    boolean includeValuesOf(Collection<String> types) {
+        boolean general = types.stream().anyMatch(GENERAL.asMatchPredicate());
+        if (general && !valueTypes.isEmpty()) {
+            return true;
+        }
+        boolean anyValue = undecided.stream().anyMatch(operands -> general || operands.stream().allMatch(this::hasOnlyValues));
+        return anyValue || !Collections.disjoint(valueTypes, types);
+    }
+
+    private boolean hasOnlyValues(Node operand) {
+        return operand.objects.stream().allMatch(object -> GENERAL.matcher(object.type).matches());
+    }
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.analysis.Finding.How;
+import io.github.guststream.internal.codec.PlainData;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Decides how a map or a set that can be replaced is kept, and what of it leaves the heap. */
+final class MapJudge {
+    private static final String OPEN = "; the worker decides by their classes which entries leave the heap";
+
+    private final Heap heap;
+    private final Classes classes;
+    private final Escapes escapes;
+    private final Constants constants;
+    private final StoredTypes storedTypes;
+    private final Instance bolt;
+    private final Instance owner;
+    private final String name;
+    private final ClassInfo.Field field;
+    private final Node node;
+    /** These two sets hold the keys and the values, with all their parts. */
+    private final Set<Instance> keys;
+    private final Set<Instance> values;
+
+    MapJudge(Escapes escapes, Instance owner, String name, ClassInfo.Field field) {
+        this.escapes = escapes;
+        this.owner = owner;
+        this.name = name;
+        this.field = field;
+        heap = escapes.heap;
+        classes = heap.classes;
+        bolt = escapes.bolt;
+        constants = escapes.constants;
+        storedTypes = new StoredTypes(heap);
+        node = owner.field(name);
+        keys = isDeclaredAsValue(1) ? Set.of()
+                : partsOf(node.objects.stream().flatMap(map -> map.targets(escapes.isSet(map) ? Instance.ELEMENTS : Instance.KEYS).stream()).toList());
+        values = isSet() ? Set.of() : escapes.parts(node);
+    }
+
+    private boolean isSet() {
+        return node.objects.stream().allMatch(escapes::isSet);
+    }
+
+    private Set<Instance> partsOf(List<Instance> roots) {
+        Set<Instance> parts = heap.reach(roots, null, object -> object != bolt && !escapes.isPlain(object));
+        // The arguments of Arrays.asList are in an array, which the compiler fills before the list exists.
+        Set<Instance> arguments = parts.stream().flatMap(part -> part.targets(Instance.BASE).stream()).filter(base -> base.type.startsWith("[L"))
+                .filter(array -> !array.changedLater).collect(Collectors.toSet());
+        parts.removeAll(arguments);
+        return parts;
+    }
+
+    Finding judge(String path) {
+        String obstacle = sharedKeys();
+        if (obstacle != null) {
+            return new Finding(path, How.SNAPSHOT, obstacle);
+        }
+        Finding finding = judgeValues(path);
+        return finding.isMap() ? finding.with(traits()) : finding;
+    }
+
+    /** A restore would make two objects of a key that is stored in two places. That matters if the bolt can tell them apart. */
+    private String sharedKeys() {
+        Set<Instance> distinct = keys.stream().filter(key -> key.changedLater || hasIdentity(key)).collect(Collectors.toSet());
+        if (!distinct.isEmpty()) {
+            distinct.removeAll(constants.unchangedOutside(node));
+        }
+        String holder = Collections.disjoint(distinct, values) ? escapes.holder(distinct, node, true) : "also in its values";
+        return holder == null ? null : "its keys, which the bolt can tell from copies, are " + holder;
+    }
+
+    private boolean hasIdentity(Instance object) {
+        boolean known = object.type.startsWith("[") || classes.isConcrete(object.type);
+        boolean anything = object.origin != null && object.type.equals(Classes.OBJECT);
+        if (!known || anything) {
+            return false;
+        }
+        return heap.comparisons.include(object) || Equality.isIdentity(classes, object.type);
+    }
+
+    private Finding judgeValues(String path) {
+        String type = node.objects.iterator().next().type;
+        String what = "it is a plain " + (type.contains("$") ? "concurrent set" : Member.simpleName(type));
+        String unlisted = isCompared() ? Finding.COMPARED : unlistedValue();
+        if (hasImmutableValues()) {
+            return unlisted == null ? new Finding(path, How.COMPACT_MAP, what + " of immutable values that nothing else refers to" + remark())
+                    : new Finding(path, How.PINNED_MAP, what + " of immutable values, which stay on the heap: " + unlisted);
+        }
+        what += " of mutable values";
+        Escapes.Sharing sharing = escapes.sharing(owner, name);
+        String pin = escapes.pin(owner, name);
+        if (sharing == null) {
+            return pin == null && unlisted == null ? new Finding(path, How.TRACKED_MAP, what + " that nothing else refers to" + remark())
+                    : new Finding(path, How.PINNED_MAP, what + ", which stay on the heap: " + (unlisted == null ? pin : unlisted));
+        } else if (sharing.obstacle() != null) {
+            return new Finding(path, How.SNAPSHOT, sharing.obstacle());
+        } else if (pin != null) {
+            return new Finding(path, How.SNAPSHOT, "it shares its values with " + sharing.others() + ", and " + pin);
+        }
+        String end = unlisted == null ? remark() : "; they stay on the heap: " + unlisted;
+        return new Finding(path, How.SHARED_MAP, what + ", which it shares only with " + sharing.others() + end, sharing.holders(), sharing.emitted(),
+                Traits.NONE);
+    }
+
+    private boolean hasImmutableValues() {
+        boolean declaredPlain = field.mentionedTypes().size() == 3 && isDeclaredAsValue(2);
+        boolean onlyEnums = node.objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream())
+                .allMatch(value -> classes.is(value.type, "java/lang/Enum"));
+        return onlyEnums || declaredPlain || isSet();
+    }
+
+    /** The analysis does not follow immutable classes such as URI, so it knows them only from declarations. */
+    private Stream<String> typesOf(Set<Instance> parts, Stream<String> declared) {
+        Stream<String> ofFields = parts.stream().filter(part -> !escapes.isPlain(part)).flatMap(part -> classes.fields(part.type).stream())
+                .flatMap(inner -> inner.mentionedTypes().stream());
+        return Stream.concat(parts.stream().map(part -> part.type), Stream.concat(declared, ofFields).filter(classes::isValue));
+    }
+
+    private String unlistedValue() {
+        return typesOf(values, field.mentionedTypes().stream().skip(2)).filter(type -> classes.role(type) != Role.LOGGER).filter(storedTypes::isUnlisted)
+                .findFirst().map(type -> "one holds " + PlainData.describe(type.replace('/', '.'))).orElse(null);
+    }
+
+    /** Says what stays on the heap because of the keys, or what only the worker can know. */
+    private String remark() {
+        boolean numbered = typesOf(keys, field.mentionedTypes().stream().skip(1).limit(1)).anyMatch(this::isNeverFoundByBytes);
+        if (numbered || keys.stream().anyMatch(key -> key.changedLater)) {
+            return "; entries stay on the heap: " + Finding.NUMBERED_KEYS;
+        } else if (callsKeySet()) {
+            return "; its keys stay on the heap: it is declared as a ConcurrentHashMap and not as a Map";
+        }
+        boolean known = keys.isEmpty() && values.stream().allMatch(this::hasKnownClass);
+        return known ? "" : OPEN;
+    }
+
+    private boolean isDeclaredAsValue(int position) {
+        List<String> declared = field.mentionedTypes();
+        return declared.size() > position && classes.isValue(declared.get(position)) && !field.signature().contains("[");
+    }
+
+    private boolean hasKnownClass(Instance value) {
+        boolean created = value.type.startsWith("[") || classes.isConcrete(value.type);
+        boolean exact = created && value.origin == null;
+        return exact || escapes.isPlain(value) || hasImmutableValues();
+    }
+
+    private boolean isNeverFoundByBytes(String type) {
+        if (type.equals(Classes.OBJECT) || classes.is(type, "java/util/List")) {
+            return false;
+        } else if (classes.isValue(type)) {
+            return !Member.isPrimitive(type) && !storedTypes.isFoundByBytes(type);
+        }
+        return Classes.isJdk(type) ? !type.matches("java/(lang|io)/.*") : classes.isConcrete(type) && Equality.of(classes, type) == Equality.OTHER;
+    }
+
+    private boolean callsKeySet() {
+        return field.member().type().equals(Escapes.CONCURRENT_MAP) && node.objects.stream().flatMap(map -> escapes.callsOn(map).stream())
+                .anyMatch(method -> method.name().equals("keySet"));
+    }
+
+    private boolean isCompared() {
+        Stream<String> inParts = Stream.concat(keys.stream(), values.stream()).filter(part -> !escapes.isPlain(part))
+                .flatMap(part -> classes.fields(part.type).stream()).flatMap(inner -> inner.mentionedTypes().stream());
+        Stream<String> declared = field.mentionedTypes().size() > 1 ? field.mentionedTypes().stream() : Stream.of(Classes.OBJECT);
+        return heap.comparisons.includeValuesOf(Stream.concat(declared, inParts).collect(Collectors.toSet()));
+    }
+
+    private Traits traits() {
+        // The worker follows the identity of mutable values itself.
+        Stream<Instance> compared = Stream.concat(keys.stream(), values.stream().filter(escapes::isImmutable)).filter(heap.comparisons::include);
+        List<String> named = Stream.concat(compared, escapes.fixedParts(node).stream().filter(part -> !isInterchangeable(part)))
+                .filter(part -> !escapes.isPlain(part)).map(part -> part.type.replace('/', '.')).toList();
+        return new Traits(Set.of(), List.of(), List.of(), named, List.of())
+                .andIf(owner.isAssigned(name, Phase.EXECUTE), Traits.Flag.ASSIGNED)
+                .andIf(escapes.isWatched(node), Traits.Flag.SIZE_WATCHED)
+                .andIf(isNewlyByKey(), Traits.Flag.NEWLY_BY_KEY)
+                .andIf(callsKeySet(), Traits.Flag.KEY_SET)
+                .andIf(isCompared(), Traits.Flag.COMPARED)
+                .andIf(escapes.viewsOf(values).anyMatch(this::hidesItsBase), Traits.Flag.HELD_UNSEEN)
+                .andIf(keys.stream().anyMatch(this::mayChange), Traits.Flag.CHANGING_KEYS);
+    }
+
+    private boolean isNewlyByKey() {
+        boolean compoundSet = isSet() && node.objects.stream().flatMap(set -> set.targets(Instance.ELEMENTS).stream())
+                .anyMatch(element -> keys.contains(element) && classes.isConcrete(element.type) && !element.type.equals(Classes.OBJECT));
+        boolean mutableConstants = !isSet() && escapes.fixedParts(node).stream().anyMatch(part -> !keys.contains(part) && !escapes.isImmutable(part));
+        return owner.isAssigned(name, Phase.EXECUTE) || escapes.isWatched(node) || compoundSet || mutableConstants;
+    }
+
+    private boolean isInterchangeable(Instance part) {
+        return escapes.isImmutable(part) && !hasIdentity(part);
+    }
+
+    /** An entry does not refer to its map, and a range of a set refers only to the map inside the set. */
+    private boolean hidesItsBase(Instance view) {
+        boolean ofSet = escapes.isSet(view) && view.targets(Instance.BASE).stream().anyMatch(escapes::isSet);
+        return ofSet || view.type.equals(Containers.ENTRY);
+    }
+
+    private boolean mayChange(Instance key) {
+        boolean lent = heap.lenders.containsKey(key.origin) && !key.type.equals(Classes.OBJECT);
+        return key.changedLater || key.unseenMethod != null || lent;
+    }
+}

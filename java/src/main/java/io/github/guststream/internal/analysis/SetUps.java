@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.analysis.Statement.Kind;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds the code that {@code execute} runs once, because it tests a field and then sets that field. That field is the guard. */
+final class SetUps {
+    private static final Pattern FLAG = Pattern.compile("Z|java/.*Boolean");
+    private static final Pattern OUTWARD = Pattern.compile("java/(lang/(System\\.(set|load).*|Runtime\\..*|Class\\.forName)|sql/.*|nio/file/Files\\..*"
+            + "|io/File\\.(mkdir|create|delete).*)|javax/.*|.*Context\\.(register|set|add).*|.*[mM]etric.*");
+
+    /** What the code behind one guard does. */
+    static final class SetUp {
+        /** The fields that it assigns or fills, and those that it assigns. */
+        final Set<Member> fields = new LinkedHashSet<>();
+        final Set<Member> assigned = new HashSet<>();
+        /** One of its calls whose effect no field records, or null. */
+        Member effect;
+        private final Set<ClassInfo.Method> entered = new HashSet<>();
+
+        private void add(SetUp other) {
+            fields.addAll(other.fields);
+            assigned.addAll(other.assigned);
+            effect = effect == null ? other.effect : effect;
+        }
+    }
+
+    private final Classes classes;
+    private final Budget budget;
+    private final Map<String, List<ClassInfo.Method>> byName;
+    private final Map<Member, SetUp> byGuard = new HashMap<>();
+    /** The code behind the flags that are set elsewhere. */
+    private final Map<Member, SetUp> byFlag = new HashMap<>();
+
+    SetUps(Heap heap, Map<ClassInfo.Method, Set<Phase>> reached) {
+        classes = heap.classes;
+        budget = heap.budget;
+        byName = reached.keySet().stream().filter(method -> reached.get(method).contains(Phase.EXECUTE) && classes.isOwn(method.member.owner()))
+                .sorted(Comparator.comparing(method -> method.member.toString())).collect(Collectors.groupingBy(method -> method.member.name()));
+    }
+
+    /** Returns the code behind a field, or null if it is no guard. */
+    SetUp behind(Member guard) {
+        if (!byGuard.containsKey(guard)) {
+            byGuard.put(guard, null);
+            byName.values().stream().flatMap(List::stream).flatMap(method -> method.conditions.stream())
+                    .filter(condition -> tests(condition.tested(), guard, true)).forEach(condition -> examine(condition, guard));
+        }
+        return byGuard.get(guard) == null ? byFlag.get(guard) : byGuard.get(guard);
+    }
+
+    private boolean tests(List<Statement> statements, Member guard, boolean throughGetters) {
+        budget.spend(1);
+        if (statements.stream().anyMatch(statement -> statement.kind() == Kind.LOAD && guard.equals(declared(statement.member())))) {
+            return true;
+        }
+        return throughGetters && targets(statements.get(statements.size() - 1)).stream()
+                .anyMatch(getter -> getter.statements.size() <= 2 && tests(getter.statements, guard, false));
+    }
+
+    private void examine(Jumps.Condition condition, Member guard) {
+        boolean flag = FLAG.matcher(guard.type()).matches();
+        // A number that is compared and assigned is a counter or a deadline, and a cache that is filled stays as it is.
+        Predicate<SetUp> sets = way -> flag ? way.fields.contains(guard) : way.assigned.contains(guard) && !classes.isValue(guard.type());
+        SetUp first = follow(condition.first());
+        SetUp second = follow(condition.second());
+        SetUp setting = Stream.of(first, second).filter(sets).findFirst().orElseGet(() -> follow(condition.rest()));
+        if (sets.test(setting)) {
+            byGuard.computeIfAbsent(guard, unused -> new SetUp()).add(setting);
+        } else if (flag) {
+            first.fields.removeIf(field -> !first.assigned.contains(field) || classes.isValue(field.type()));
+            first.effect = first.effect == null ? second.effect : first.effect;
+            byFlag.computeIfAbsent(guard, unused -> new SetUp()).add(first);
+        }
+    }
+
+    private SetUp follow(List<Statement> statements) {
+        SetUp found = new SetUp();
+        follow(statements, false, found);
+        return found;
+    }
+
+    /** A constructor assigns the fields of a new object. */
+    private void follow(List<Statement> statements, boolean inConstructor, SetUp found) {
+        Map<Variable, Member> loaded = new HashMap<>();
+        for (Statement statement : statements) {
+            budget.spend(1);
+            Member member = statement.member();
+            if (statement.kind() == Kind.LOAD) {
+                loaded.put(statement.result(), declared(member));
+            } else if (statement.kind() == Kind.STORE && !inConstructor) {
+                found.fields.add(loaded.getOrDefault(arrayOf(statement), declared(member)));
+                found.assigned.add(declared(member));
+            } else if (isCall(statement) && Containers.changes(member) && !statement.operands().isEmpty()) {
+                found.fields.add(loaded.getOrDefault(statement.operands().get(0), member));
+            }
+            if (found.effect == null && hasEffect(statement)) {
+                found.effect = member;
+            }
+            targets(statement).stream().filter(found.entered::add).forEach(target -> follow(target.statements, target.member.isConstructor(), found));
+        }
+    }
+
+    private static Variable arrayOf(Statement store) {
+        return store.member().name().equals(Instance.ELEMENTS) ? store.operands().get(0) : null;
+    }
+
+    private static boolean isCall(Statement statement) {
+        return statement.kind().name().startsWith("CALL");
+    }
+
+    private boolean hasEffect(Statement statement) {
+        String owner = statement.member().owner();
+        if (!isCall(statement) || classes.isOwn(owner)) {
+            return statement.kind() == Kind.STORE_STATIC;
+        } else if (OUTWARD.matcher(owner + "." + statement.member().name()).matches()) {
+            return true;
+        }
+        return switch (classes.role(owner)) {
+            case CONNECTION -> !owner.equals("java/io/PrintStream");
+            case THREAD, CACHE -> true;
+            case DATA, TOOL -> !Classes.isJdk(owner) && !owner.matches("org/apache/storm/(tuple|utils)/.*|.*/common/collect/.*");
+            default -> false;
+        };
+    }
+
+    private List<ClassInfo.Method> targets(Statement statement) {
+        Member called = statement.lambda() == null ? statement.member() : statement.lambda().target();
+        if (!isCall(statement) && statement.lambda() == null) {
+            return List.of();
+        }
+        ClassInfo.Method resolved = classes.resolve(called.owner(), called);
+        return byName.getOrDefault(called.name(), List.of()).stream()
+                .filter(method -> method == resolved || overrides(method.member, called, statement.kind())).toList();
+    }
+
+    private boolean overrides(Member method, Member called, Kind kind) {
+        return kind == Kind.CALL_VIRTUAL && method.overrides(called) && classes.is(method.owner(), called.owner());
+    }
+
+    private Member declared(Member field) {
+        ClassInfo.Field found = classes.field(field.owner(), field.name());
+        return found == null ? field : found.member();
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.codec.PlainData;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Tells from the names of classes what the worker's codec will decide. It loads only the JDK's classes, and asks the codec about those. */
+final class StoredTypes {
+    private static final Pattern SERIAL_METHODS = Pattern.compile("writeObject|readObject|writeReplace|readResolve|writeExternal");
+    private static final Pattern CURSORS = Pattern.compile("java/util/(.*[iI]terator|Enumeration|stream/\\w*Stream)");
+
+    private final Heap heap;
+    private final Classes classes;
+
+    StoredTypes(Heap heap) {
+        this.heap = heap;
+        classes = heap.classes;
+    }
+
+    /** Returns null unless a type is a class of the JDK that can have instances of its own. */
+    private Class<?> load(String type) {
+        if (!type.startsWith("java/") || !classes.isConcrete(type)) {
+            return null;
+        }
+        try {
+            return Class.forName(type.replace('/', '.'), false, ClassLoader.getPlatformClassLoader());
+        } catch (ClassNotFoundException e) {
+            return null;
+        }
+    }
+
+    /** Reports whether the objects of a type certainly stay on the heap. */
+    boolean isUnlisted(String type) {
+        Class<?> loaded = load(type);
+        if (loaded != null) {
+            return loaded != Object.class && !PlainData.has(loaded);
+        } else if (Classes.isJdk(type) || classes.is(type, "java/lang/Enum") || type.equals("org/apache/storm/tuple/Values")) {
+            return false;
+        }
+        boolean serialized = classes.is(type, "java/io/Serializable") && classes.lineage(type).stream().filter(owner -> !Classes.isJdk(owner.name()))
+                .flatMap(owner -> owner.methods().stream()).anyMatch(method -> SERIAL_METHODS.matcher(method.member.name()).matches());
+        boolean extendsJdk = classes.lineage(type).stream().map(owner -> load(owner.name())).anyMatch(parent -> parent != null && parent != Object.class);
+        return serialized || extendsJdk || type.startsWith("org/joda/time/");
+    }
+
+    /** Returns the words that end the reason for a snapshot with some objects. They are empty if a restore is known to change nothing. */
+    String remarkOnRestore(Set<Instance> objects) {
+        return objects.stream().map(object -> object.type).filter(this::isUnlisted).findFirst()
+                .map(type -> "; a restart gives what Java's serialization gives for " + PlainData.describe(type.replace('/', '.'))).orElse("");
+    }
+
+    /** Reports whether a key of an immutable class is one that the worker finds by its bytes. */
+    boolean isFoundByBytes(String type) {
+        Class<?> loaded = load(type);
+        return loaded != null && PlainData.isKey(loaded);
+    }
+
+    /** Reports whether a type is a primitive, or a class of the JDK that Java serializes. */
+    boolean isSerializedByJdk(String type) {
+        return Member.isPrimitive(type) || isSerializableJdkClass(type);
+    }
+
+    private boolean isSerializableJdkClass(String type) {
+        return type.startsWith("java/") && classes.is(type, "java/io/Serializable");
+    }
+
+    /** Returns the class of an object that a field leads to and that no commit could store, or null. The codec passes over transient fields. */
+    String unstorable(Collection<Instance> roots, List<Instance> owners) {
+        Set<Instance> seen = new HashSet<>(owners);
+        Deque<Instance> open = new ArrayDeque<>(roots);
+        while (!open.isEmpty()) {
+            Instance object = open.remove();
+            heap.budget.spend(1);
+            if (!seen.add(object) || object.isFunction()) {
+                continue;
+            } else if (isUnstorable(object)) {
+                return object.type.replace('/', '.');
+            }
+            object.fields.keySet().stream().filter(name -> isStored(object, name)).forEach(name -> open.addAll(object.targets(name)));
+        }
+        return null;
+    }
+
+    private boolean isUnstorable(Instance object) {
+        Class<?> loaded = load(object.type);
+        if (loaded == null) {
+            return CURSORS.matcher(object.type).matches() || object.type.equals("java/security/MessageDigest");
+        }
+        return !PlainData.canBeStored(loaded) && !object.type.startsWith(Escapes.CONCURRENT_MAP);
+    }
+
+    /** A class with a serial form of its own may leave out any of its fields. */
+    private boolean isStored(Instance object, String name) {
+        if (name.startsWith("[")) {
+            return name.equals(Instance.ELEMENTS) || name.equals(Instance.KEYS);
+        }
+        ClassInfo.Field field = classes.field(object.type, name);
+        return field != null && !Modifier.isTransient(field.access()) && !isUnlisted(object.type);
+    }
+}

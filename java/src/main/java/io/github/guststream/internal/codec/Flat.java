@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.lang.reflect.Field;
+import java.util.Arrays;
+
+/** Encodes and decodes the commonest values without the bookkeeping of a graph. They are single objects that refer to nothing but strings and boxes. */
+final class Flat {
+    private Flat() {}
+
+    static boolean isFlat(Layout layout) {
+        if (layout.form != Layout.Form.FIELDS) {
+            return layout.form == Layout.Form.PRIMITIVES || layout.value == ValueType.ATOMIC_LONG || layout.value == ValueType.ATOMIC_INTEGER;
+        }
+        return layout.plain && !layout.immutable && Arrays.stream(layout.fields).map(Field::getType).allMatch(type -> Layout.isScalar(type) && !type.isEnum());
+    }
+
+    static void write(Object value, Layout layout, ClassTable classes, Output out) {
+        if (layout.form == Layout.Form.PRIMITIVES) {
+            out.primitives(value);
+        } else if (layout.form == Layout.Form.VALUE) {
+            out.put(Tag.VALUE).put(layout.value.ordinal()).scalar(layout.value.simplify(value));
+        } else {
+            out.put(Tag.OBJECT).fixed(classes.idOf(layout), Long.BYTES);
+            for (Field field : layout.fields) {
+                out.scalar(Layout.get(field, value));
+            }
+        }
+    }
+
+    /** Returns null unless the input has an object of a flat class. */
+    static Object read(Input in, ClassTable classes, Originals originals) {
+        if (in.next() != Tag.OBJECT) {
+            return null;
+        }
+        ClassTable.Stored stored = classes.resolve(in.fixed(Long.BYTES));
+        if (!stored.layout().flat) {
+            return null;
+        }
+        Object object = stored.layout().allocate();
+        for (Field field : stored.fields()) {
+            Layout.set(field, object, originals.scalar(in.scalar()));
+        }
+        in.expectEnd();
+        return object;
+    }
+}

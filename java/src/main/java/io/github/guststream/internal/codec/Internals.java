@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+
+/**
+ * Reaches what the JDK has no public way to: the base of a view, the method of a lambda, and the fields of a record without its constructor.
+ * A JVM may deny that. Such objects then stay on the heap, and are stored as far as the public methods allow.
+ */
+public final class Internals {
+    private static final MethodHandles.Lookup TRUSTED = trustedLookup();
+    private static final Map<List<Object>, MethodHandle> GETTERS = new ConcurrentHashMap<>();
+
+    private Internals() {}
+
+    private static MethodHandles.Lookup trustedLookup() {
+        try {
+            Class<?> type = Class.forName("sun.misc.Unsafe");
+            Field instance = type.getDeclaredField("theUnsafe");
+            instance.setAccessible(true);
+            Object unsafe = instance.get(null);
+            MethodHandles.lookup(); // This initializes the class whose field is read.
+            Field lookup = MethodHandles.Lookup.class.getDeclaredField("IMPL_LOOKUP");
+            Object base = type.getMethod("staticFieldBase", Field.class).invoke(unsafe, lookup);
+            Object offset = type.getMethod("staticFieldOffset", Field.class).invoke(unsafe, lookup);
+            return (MethodHandles.Lookup) type.getMethod("getObject", Object.class, long.class).invoke(unsafe, base, offset);
+        } catch (ReflectiveOperationException | RuntimeException e) {
+            return null;
+        }
+    }
+
+    /** Reports whether this JVM allows the other methods. */
+    public static boolean areOpen() {
+        return TRUSTED != null;
+    }
+
+    static MethodHandles.Lookup lookup() {
+        if (TRUSTED == null) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a lambda or a view, and this JVM denies access to sun.misc.Unsafe");
+        }
+        return TRUSTED;
+    }
+
+    private static Field field(Class<?> type, String name) {
+        for (Class<?> c = type; c != null; c = c.getSuperclass()) {
+            for (Field field : c.getDeclaredFields()) {
+                if (field.getName().equals(name)) {
+                    return field;
+                }
+            }
+        }
+        throw denied(new NoSuchFieldException(type.getName() + "." + name));
+    }
+
+    /** Returns the value of any field. */
+    public static Object get(Object owner, String name) {
+        return call(GETTERS.computeIfAbsent(List.of(owner.getClass(), name), unused -> getter(field(owner.getClass(), name))), owner);
+    }
+
+    private static MethodHandle getter(Field field) {
+        try {
+            return lookup().findGetter(field.getDeclaringClass(), field.getName(), field.getType());
+        } catch (ReflectiveOperationException e) {
+            throw denied(e);
+        }
+    }
+
+    /** Returns what assigns a field of a class. It takes the owner and the value. */
+    public static BiConsumer<Object, Object> setter(Class<?> type, String name) {
+        Field field = field(type, name);
+        try {
+            MethodHandle setter = lookup().findSetter(field.getDeclaringClass(), name, field.getType())
+                    .asType(MethodType.methodType(void.class, Object.class, Object.class));
+            return (owner, value) -> {
+                try {
+                    setter.invokeExact(owner, value);
+                } catch (Throwable e) {
+                    throw denied(e);
+                }
+            };
+        } catch (ReflectiveOperationException e) {
+            throw denied(e);
+        }
+    }
+
+    static Object call(MethodHandle method, Object... arguments) {
+        try {
+            return method.invokeWithArguments(arguments);
+        } catch (Throwable e) {
+            throw denied(e);
+        }
+    }
+
+    static CodecException denied(Throwable cause) {
+        if (cause instanceof VirtualMachineError error) {
+            throw error;
+        }
+        return new CodecException(CodecException.Problem.UNSUPPORTED, "it holds an object that this JVM does not let gust open (" + cause + ")", cause);
+    }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.codec.Codec;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.storm.task.IErrorReporter;
+
+/** Gives notice, once for each field, when a task's state grows towards a limit or comes back differently. */
+final class Growth {
+    /** A snapshot of this size has room to grow fourfold. */
+    private static final int LARGE_SNAPSHOT = Codec.MAX_BYTES / 4;
+
+    private final String component;
+    private final IErrorReporter reporter;
+    private final Set<String> given = new HashSet<>();
+
+    Growth(String component, IErrorReporter reporter) {
+        this.component = component;
+        this.reporter = reporter;
+    }
+
+    private void once(String path, Function<String, Notice> kind, String reason, String remedy) {
+        if (given.add(path + remedy)) {
+            Notices.send(component, kind.apply(new FieldException(path, reason, remedy).describe(component)), reporter);
+        }
+    }
+
+    void takesMuchHeap(Kept kept) {
+        if (kept.table() == null) {
+            return; // Its entries are just being moved into its table, and the commit that follows comes here again.
+        }
+        boolean stays = kept.table().pin() != null || kept.table().hasNumberedEntries();
+        String why = stays ? "it is kept as a " + kept.how() : "a call holds all values that it has fetched";
+        once(kept.field.path(), Notice::ofGrowth, "its " + kept.table().size() + " entries will take much of the worker's heap, since " + why,
+                "Give the worker the heap that it would need on Storm, or give the bolt more tasks and workers.");
+    }
+
+    void afterCommit(FieldState state) {
+        int length = state.snapshot().length();
+        if (length > LARGE_SNAPSHOT) {
+            once(String.join(", ", state.snapshotFields().keySet()), Notice::ofGrowth, "its snapshot takes " + (length >> 20)
+                    + " MiB, and the worker ends when it reaches " + (Codec.MAX_BYTES >> 20) + " MiB", FieldException.SHRINK);
+        }
+        if (state.missedFixture() != null) {
+            once("", Notice::ofWeakness, "its state refers to a " + state.missedFixture() + " from an earlier prepare or constant, which this worker"
+                    + " does not have with the same content, so the bolt gets a copy", "Remove the entries that belong to such objects, if they are obsolete.");
+        }
+    }
+
+    /** The guard is not kept, so the code behind it runs again after a restart. */
+    void unguarded(String path, String guard) {
+        once(path, Notice::ofWeakness, "execute sets it up again after a restart, because the field " + guard + " is not kept",
+                "Name that field too if gust explain advises it, or move the set-up to prepare.");
+    }
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.analysis.Traits;
+import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.Fixtures;
+import io.github.guststream.internal.codec.Instances;
+import io.github.guststream.internal.codec.Internals;
+import io.github.guststream.internal.store.Store;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Set;
+import org.apache.storm.tuple.Values;
+
+/** Decides which keys of one map are found by their bytes, and which of those may leave the heap. */
+final class KeyForms {
+    private static final int MAX_CHARS = Store.MAX_KEY_BYTES / 3 - 8;
+    private static final int MAX_DEPTH = 8;
+    private static final Class<?> FIXED_LIST = Arrays.asList().getClass();
+    private static final Set<Class<?>> IMMUTABLE_LISTS = Set.of(List.of().getClass(), List.of(0).getClass(), Collections.singletonList(0).getClass());
+    private static final ClassValue<Boolean> HAS_OWN_EQUALS = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            try {
+                return !type.getMethod("equals", Object.class).getDeclaringClass().getModule().isNamed();
+            } catch (NoSuchMethodException | LinkageError e) {
+                return true;
+            }
+        }
+    };
+
+    /** A key has the last form that any of its parts has. */
+    enum Form {
+        /** It equals exactly the keys that have its bytes, and is what they decode to. */
+        BYTES,
+        /** The same holds, except that a list in it has another class than a decoded one. Its entry therefore records the key too. */
+        RECORDED,
+        /** It equals exactly the keys that have its bytes, but the bolt could tell it from a copy. */
+        IRREPLACEABLE,
+        /** It equals no key that has bytes. */
+        NONE,
+        /** Its own method {@code equals} may take it for any key. */
+        UNKNOWN;
+
+        boolean hasBytes() {
+            return compareTo(IRREPLACEABLE) <= 0;
+        }
+
+        boolean mayLeave() {
+            return compareTo(RECORDED) <= 0;
+        }
+
+        private Form and(Form other) {
+            return compareTo(other) >= 0 ? this : other;
+        }
+    }
+
+    private final Fixtures fixtures;
+    private final Set<String> namedTypes;
+    private final boolean settled;
+
+    KeyForms(FieldChoice choice, Fixtures fixtures) {
+        this.fixtures = fixtures;
+        namedTypes = Set.copyOf(choice.traits().namedTypes());
+        settled = !choice.has(Traits.Flag.CHANGING_KEYS);
+    }
+
+    /** Reports whether the workers of all releases find a key by its bytes. */
+    static boolean isSimple(Object key) {
+        return key instanceof String text ? text.length() <= MAX_CHARS : Codec.isPlain(key);
+    }
+
+    Form of(Object key) {
+        return isSimple(key) ? Form.BYTES : ofPart(key, 0);
+    }
+
+    private Form ofPart(Object part, int depth) {
+        if (Codec.isPlain(part)) {
+            return isSimple(part) ? Form.BYTES : Form.NONE;
+        }
+        Class<?> type = part.getClass();
+        boolean isList = part instanceof List<?> && !HAS_OWN_EQUALS.get(type);
+        if (!isList && !HAS_OWN_EQUALS.get(type)) {
+            return Form.NONE;
+        }
+        boolean byValue = isList || ValueClasses.contain(type);
+        if (!byValue || depth == MAX_DEPTH) {
+            return Form.UNKNOWN;
+        }
+        Form form = isList ? ofList(type, depth) : ofObject(type);
+        if (fixtures.has(part) || namedTypes.contains(type.getName())) {
+            form = Form.IRREPLACEABLE;
+        }
+        for (Object inner : partsOf(part)) {
+            form = form.and(ofPart(inner, depth + 1));
+        }
+        return form;
+    }
+
+    private Form ofList(Class<?> type, int depth) {
+        if (IMMUTABLE_LISTS.contains(type)) {
+            return Form.RECORDED;
+        } else if (!settled) {
+            return Form.IRREPLACEABLE;
+        } else if (type == ArrayList.class) {
+            return Form.BYTES;
+        }
+        boolean rebuilt = type == FIXED_LIST && depth == 0;
+        return rebuilt || type == Values.class || type == LinkedList.class ? Form.RECORDED : Form.IRREPLACEABLE;
+    }
+
+    private Form ofObject(Class<?> type) {
+        boolean fixed = settled || Arrays.stream(Instances.fieldsOf(type)).allMatch(field -> Modifier.isFinal(field.getModifiers()));
+        boolean rebuilt = !type.isRecord() || Internals.areOpen();
+        return fixed && rebuilt ? Form.BYTES : Form.IRREPLACEABLE;
+    }
+
+    private static List<?> partsOf(Object part) {
+        if (part instanceof List<?> list) {
+            return list;
+        }
+        Field[] fields = Instances.fieldsOf(part.getClass());
+        List<Object> parts = new ArrayList<>(fields.length);
+        for (Field field : fields) {
+            parts.add(Instances.get(field, part));
+        }
+        return parts;
+    }
+
+    /** Adds the topology's classes in a key that has bytes to a set. */
+    static void addClasses(Object key, Set<Class<?>> classes) {
+        if (!Codec.isPlain(key)) {
+            if (!(key instanceof List<?>)) {
+                classes.add(key.getClass());
+            }
+            partsOf(key).forEach(part -> addClasses(part, classes));
+        }
+    }
+
+    /** Returns what an entry records of a key with the form RECORDED. For the commonest lists, the name of their factory is enough. */
+    static Object recordOf(Object key) {
+        if (key instanceof List<?> list && list.stream().allMatch(Codec::isPlain)) {
+            if (list.getClass() == FIXED_LIST) {
+                return "asList";
+            }
+            return IMMUTABLE_LISTS.contains(list.getClass()) && refusesNull(list) ? "of" : key;
+        }
+        return key;
+    }
+
+    private static boolean refusesNull(List<?> list) {
+        try {
+            list.contains(null);
+            return false;
+        } catch (NullPointerException e) {
+            return true;
+        }
+    }
+
+    /** Reverses {@link #recordOf}, given what the key's bytes decode to. */
+    static Object keyOf(Object recorded, Object decoded) {
+        if (recorded instanceof String factory && decoded instanceof List<?> list) {
+            return factory.equals("of") ? List.copyOf(list) : Arrays.asList(list.toArray());
+        }
+        return recorded;
+    }
+}

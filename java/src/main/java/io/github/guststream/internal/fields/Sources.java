@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.analysis.Traits;
+import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.Fixtures;
+import io.github.guststream.internal.codec.Instances;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Names the constants, and the objects from {@code prepare}, that the analysis has seen on their way into kept fields. */
+final class Sources {
+    private static final Logger LOG = LoggerFactory.getLogger(Sources.class);
+
+    private Sources() {}
+
+    /** Must be called after {@code prepare}, and before the restore. The constants come first, so that their names are the ones that are stored. */
+    static void name(Object bolt, Map<String, Kept> fields, Fixtures fixtures) {
+        List<Object> stops = new ArrayList<>(List.of(bolt));
+        fields.values().forEach(kept -> stops.add(kept.field.get()));
+        List<Traits> traits = fields.values().stream().map(kept -> kept.choice.traits()).toList();
+        Set<String> changing = traits.stream().flatMap(each -> each.changingSources().stream()).collect(Collectors.toSet());
+        Comparator<String> constantsFirst = Comparator.comparing(source -> !source.startsWith(Traits.STATIC));
+        traits.stream().flatMap(each -> each.sources().stream()).distinct().sorted(constantsFirst.thenComparing(Comparator.naturalOrder())).forEach(source -> {
+            Fixtures.Change change = changing.contains(source) ? Fixtures.Change.RESTORED : Fixtures.Change.NONE;
+            boolean kept = fields.keySet().stream().anyMatch(path -> overlap(path, source));
+            fixtures.add(source, read(bolt, source), kept ? Fixtures.Change.KEPT : change, stops);
+        });
+    }
+
+    private static boolean overlap(String path, String other) {
+        return (path + ".").startsWith(other + ".") || other.startsWith(path + ".");
+    }
+
+    /** Returns null for a field that cannot be read. Its objects then have no names, and stay on the heap if their identity matters. */
+    private static Object read(Object bolt, String source) {
+        try {
+            if (!source.startsWith(Traits.STATIC)) {
+                return new FieldPath(bolt, source).get();
+            }
+            int dot = source.lastIndexOf('.');
+            Field field = Instances.load(source.substring(Traits.STATIC.length(), dot)).getDeclaredField(source.substring(dot + 1));
+            return field.trySetAccessible() ? field.get(null) : null;
+        } catch (FieldException | CodecException | ReflectiveOperationException | LinkageError e) {
+            LOG.debug("The objects in {} get no names: {}", source, e.toString());
+            return null;
+        }
+    }
+}

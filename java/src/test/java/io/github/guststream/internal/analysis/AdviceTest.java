@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.guststream.internal.analysis.Finding.How;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the advice says of lazy set-ups, and of the values and keys that stay on the heap. */
+class AdviceTest {
+    private static final String COUNT = "m.merge(k, 1L, Long::sum);";
+    private static final String LAZY = "Map<String, Long> m; ";
+
+    private final Bolts bolts = new Bolts();
+
+    private void fields(String name, String summary, String members, String execute) {
+        bolts.add(name, members, "", execute, analysis -> assertEquals(summary, Bolts.summary(analysis), () -> name + ": " + analysis.changedFields()));
+    }
+
+    private void map(String name, How how, String reason, String members, String prepare, String execute, Traits.Flag... flags) {
+        bolts.add(name, members, prepare, execute, analysis -> {
+            Finding finding = analysis.field("m");
+            assertTrue(finding.how() == how && finding.reason().matches(".*" + reason), name + ": " + finding);
+            assertEquals(Set.of(flags), finding.traits().flags().stream().filter(flag -> flag != Traits.Flag.NEWLY_BY_KEY).collect(Collectors.toSet()), name);
+        });
+    }
+
+    @TestFactory
+    Stream<DynamicTest> aSetUpDoesNotEraseWhatIsRestored(@TempDir Path dir) throws IOException {
+        String flagged = LAZY + "boolean initialized; ";
+        String both = "m COMPACT_MAP, initialized SNAPSHOT";
+        fields("Flag", both, flagged, "if (!initialized) { m = new HashMap<>(); initialized = true; }" + COUNT);
+        fields("EarlyReturn", both, flagged + "void init() { if (initialized) return; m = new HashMap<>(); initialized = true; }", "init();" + COUNT);
+        fields("SetLater", both, flagged, "if (!initialized) m = new HashMap<>(); initialized = true;" + COUNT);
+        fields("Getter", both, flagged + "boolean ready() { return initialized; }", "if (!ready()) { m = new HashMap<>(); initialized = true; }" + COUNT);
+        fields("Cleared", both, "Map<String, Long> m = new HashMap<>(); boolean initialized;", "if (!initialized) { m.clear(); initialized = true; }" + COUNT);
+        fields("Format", "m COMPACT_MAP, f SNAPSHOT", LAZY + "java.text.Format f;",
+                "if (f == null) { f = new java.text.DecimalFormat(); m = new HashMap<>(); }" + COUNT);
+        String socket = LAZY + "java.net.Socket s; public void cleanup() { if (s != null) s.toString(); }";
+        fields("Connects", "m COMPACT_MAP, s REFUSED", socket, "if (s == null) { s = new java.net.Socket(); m = new HashMap<>(); }" + COUNT);
+        fields("ConnectsWithMap", "m COMPACT_MAP, s REFUSED", socket, "if (m == null) { s = new java.net.Socket(); m = new HashMap<>(); }" + COUNT);
+        fields("ConnectsApart", "m COMPACT_MAP, s NOT_COVERED", socket,
+                "if (s == null) s = new java.net.Socket(); if (m == null) m = new HashMap<>();" + COUNT);
+        fields("Temporary", "m SNAPSHOT, l NOT_COVERED", "Map<String, List<String>> m = new TreeMap<>(); List<String> l;",
+                "l = m.get(k); if (l == null) { l = new ArrayList<>(); m.put(k, l); } l.add(k);");
+        fields("Deadline", "m COMPACT_MAP, due NOT_COVERED", "Map<String, Long> m = new HashMap<>(); long due;",
+                "if (System.nanoTime() > due) { due = System.nanoTime() + 5; m.clear(); }" + COUNT);
+        fields("OnlyRead", "m COMPACT_MAP, initialized NOT_COVERED", "Map<String, Long> m = new HashMap<>(); boolean initialized;",
+                "if (initialized) " + COUNT + "initialized = k.isEmpty();");
+        fields("Starts", "m COMPACT_MAP, on REFUSED", LAZY + "boolean on;", "if (!on) { new Thread().start(); m = new HashMap<>(); on = true; }" + COUNT);
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> listsRulesAndRefusesWhatNoCommitCouldStore(@TempDir Path dir) throws IOException {
+        String compile = "java.util.regex.Pattern.compile(k)";
+        String use = "out.emit(new Values(p.matcher(k).matches()));";
+        fields("Rules", "m PINNED_MAP", "Map<String, java.util.regex.Pattern> m = new HashMap<>();", "m.put(k, " + compile + ");");
+        fields("Rule", "p SNAPSHOT", "java.util.regex.Pattern p;", "if (k.isEmpty()) p = " + compile + "; if (p != null) " + use);
+        fields("CompiledOnce", "p NOT_COVERED", "java.util.regex.Pattern p;", "if (p == null) p = " + compile + ";" + use);
+        fields("Joiners", "m REFUSED", "Map<String, StringJoiner> m = new HashMap<>();", "m.computeIfAbsent(k, x -> new StringJoiner(k)).add(k);");
+        fields("Cursor", "next REFUSED", "Iterator<String> next;", "if (next == null) next = Arrays.asList(k).iterator(); out.emit(new Values(next.next()));");
+        fields("Transient", "m PINNED_MAP", "static class V { transient StringJoiner j = new StringJoiner(\"\"); } Map<String, V> m = new HashMap<>();",
+                "m.put(k, new V());");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> saysWhatStaysOnTheHeap(@TempDir Path dir) throws IOException {
+        String counts = "Map<String, Long> m = new HashMap<>(); ";
+        map("Bits", How.PINNED_MAP, "BitSet, which is not plain data", "Map<String, BitSet> m = new HashMap<>();", "", "m.put(k, new BitSet());");
+        map("Boxes", How.PINNED_MAP, "with ==", counts, "", "if (m.get(k) == m.get(\"\")) " + COUNT, Traits.Flag.COMPARED);
+        map("Stream", How.COMPACT_MAP, "refers to", counts, "", "if (t.getSourceStreamId() == \"a\") " + COUNT);
+        map("Gauge", How.COMPACT_MAP, "refers to", counts, "context.registerGauge(\"n\", m::size);", COUNT, Traits.Flag.SIZE_WATCHED);
+        map("GaugeOfView", How.SNAPSHOT, "registerGauge", counts, "context.registerGauge(\"n\", m.keySet()::size);", COUNT);
+        map("GaugeOfText", How.SNAPSHOT, "registerGauge", counts, "context.registerGauge(\"n\", m::toString);", COUNT);
+        map("Entries", How.TRACKED_MAP, "refers to", "Map<String, HashMap<String, Long>> m = new HashMap<>();", "",
+                "m.computeIfAbsent(k, x -> new HashMap<>()).entrySet().iterator().next().getValue();", Traits.Flag.HELD_UNSEEN);
+        String keyed = "static class K { int n; %s } Map<K, Long> m = new HashMap<>(); ";
+        String byValue = keyed.formatted("public boolean equals(Object o) { return o instanceof K && ((K) o).n == n; } public int hashCode() { return n; }");
+        map("ByValue", How.COMPACT_MAP, "leave the heap", byValue, "", "m.put(new K(), 1L);");
+        map("ByIdentity", How.COMPACT_MAP, Finding.NUMBERED_KEYS, keyed.formatted(""), "", "m.put(new K(), 1L);");
+        map("Changing", How.COMPACT_MAP, Finding.NUMBERED_KEYS, byValue, "", "K key = new K(); m.put(key, 1L); key.n++;", Traits.Flag.CHANGING_KEYS);
+        map("SharedKey", How.SNAPSHOT, "field last", keyed.formatted("") + "K last;", "", "m.remove(last); last = new K(); m.put(last, 1L);");
+        map("Constant", How.TRACKED_MAP, "refers to", "static class V { int n; } static final V NONE = new V(); Map<String, V> m = new HashMap<>();", "",
+                "m.put(k, NONE);");
+        return bolts.tests(dir);
+    }
+}
