@@ -21,6 +21,7 @@ import (
 const (
 	compactMemoryRow = "fields-memory-1m"
 	tenMillionRow    = "fields-10m"
+	heldBolt         = "builders"
 	// fieldHeap is the heap, in bytes, that the target of compactMemoryRow allows for a map's cache.
 	fieldHeap = 16e6
 	// furtherMillions is how many millions of keys are added to the first to find what each further one takes.
@@ -39,6 +40,8 @@ func memoryShapes() []memoryShape {
 		{"lists", "a HashMap of short lists"},
 		{"concurrent", "a ConcurrentHashMap of numbers"},
 		{"set", "a HashSet"},
+		{"objects", "a HashMap whose keys are plain objects"},
+		{heldBolt, "a HashMap whose values must stay on the heap"},
 	}
 }
 
@@ -48,6 +51,10 @@ func fieldMemoryRows() []report.Row {
 	}
 	rows := []report.Row{row(compactMemoryRow, "memory for 1 million keys in a HashMap field, for gust beyond 16 MB", 0.2, "at most 1/5")}
 	for _, shape := range memoryShapes() {
+		if shape.bolt == heldBolt {
+			rows = append(rows, row(shape.row(), "memory for 1 million keys in "+shape.title, 1.5, "at most 1.5 times"))
+			continue
+		}
 		rows = append(rows, row(shape.row(), "memory for 1 million keys in "+shape.title, 1, "no more"),
 			row(shape.row()+"-further", "the same for each further million", 1.0/3, "at most 1/3"))
 	}

@@ -59,7 +59,7 @@ func shapeRows() (rows []report.Row) {
 	}
 	return append(rows, report.Row{
 		ID: "fields-random", Title: "random updates of 5 million mutable values, against Storm's worker with a heap of 3 GB", Stock: "fields-random stock",
-		Gust: "fields-random kept", Unit: report.PerSecond, Target: "printed",
+		Gust: "fields-random kept", Unit: report.PerSecond, Factor: 1, Target: "no slower",
 	}, report.Row{
 		ID: "fields-sketch", Title: "a sketch of 15 MB in 110,000 arrays with 20 pending", Gust: "fields-sketch kept",
 		Unit: report.PerSecond, Factor: 400, Target: "at least 400 a second",

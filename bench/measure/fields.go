@@ -28,7 +28,7 @@ func fieldState() Group {
 		ID: "fields-replica-20", Title: "acked word count with 20 pending, a replica and the fast path", Stock: "fields-replica-20 plain",
 		Gust: "fields-replica-20 kept", Beside: "plain HashMap", Unit: report.PerSecond, Factor: 0.4, Target: "at least 0.4",
 	}
-	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: slices.Concat(fieldMemoryRows(), []report.Row{replica}, shapeRows())}
+	return Group{ID: "fields", Name: "field state", Measure: measureFields, Rows: slices.Concat(fieldMemoryRows(), fieldScanRows(), []report.Row{replica}, shapeRows())}
 }
 
 func measureFields(ctx context.Context, r *Run) error {
@@ -37,7 +37,7 @@ func measureFields(ctx context.Context, r *Run) error {
 	}
 	steps := []func(context.Context) error{r.measureShapes}
 	for range r.WorkerReps {
-		steps = append(steps, r.fieldRates, r.fieldMemory, r.tenMillionKeys)
+		steps = append(steps, r.fieldRates, r.fieldMemory, r.fieldScans, r.tenMillionKeys)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

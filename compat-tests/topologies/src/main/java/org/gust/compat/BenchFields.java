@@ -2,6 +2,7 @@
 
 package org.gust.compat;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.storm.topology.IBasicBolt;
@@ -9,12 +10,13 @@ import org.apache.storm.topology.TopologyBuilder;
 import org.gust.compat.part.ManyKeys;
 import org.gust.compat.part.PlainWordCount;
 import org.gust.compat.part.RateSpout;
+import org.gust.compat.part.Scans;
 import org.gust.compat.part.StateShapes;
 
 /**
  * What the measurements of field state submit. {@code bench.bolt} names one of the
- * {@link ManyKeys}, and {@code bench.shape} names one of the {@link StateShapes}. Without either, the topology is a {@link PlainWordCount}.
- * {@code bench.keep=true} turns field state on.
+ * {@link ManyKeys} or the {@link Scans}, and {@code bench.shape} names one of the {@link StateShapes}.
+ * Without either, the topology is a {@link PlainWordCount}. {@code bench.keep=true} turns field state on.
  */
 public final class BenchFields {
     private BenchFields() {}
@@ -27,8 +29,11 @@ public final class BenchFields {
         }
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("spout", new RateSpout());
-        IBasicBolt inField = Map.of("map", new ManyKeys.InHashMap(), "ordered", new ManyKeys.InLinkedHashMap(), "cells", new ManyKeys.InCells(),
-                "lists", new ManyKeys.InLists(), "concurrent", new ManyKeys.InConcurrentMap(), "set", new ManyKeys.InSet()).get(job.given("bench.bolt", ""));
+        Map<String, IBasicBolt> bolts = new HashMap<>(Map.of("objects", new ManyKeys.ByObjects(), "builders", new ManyKeys.InBuilders(),
+                "expire", new Scans.Expiring(), "sort", new Scans.Sorting()));
+        bolts.putAll(Map.of("map", new ManyKeys.InHashMap(), "ordered", new ManyKeys.InLinkedHashMap(), "cells", new ManyKeys.InCells(),
+                "lists", new ManyKeys.InLists(), "concurrent", new ManyKeys.InConcurrentMap(), "set", new ManyKeys.InSet()));
+        IBasicBolt inField = bolts.get(job.given("bench.bolt", ""));
         if (inField != null) {
             builder.setBolt("count", inField).shuffleGrouping("spout");
         } else if (given.contains("bench.bolt=keyed")) {

@@ -184,6 +184,59 @@ public final class ManyKeys {
         }
     }
 
+    /** Its keys are objects of a class with its own method equals. Records are stored in the same way, but this JAR is for Java 11. */
+    public static final class ByObjects extends InShape {
+        private final Map<Word, Integer> counts = new HashMap<>();
+
+        private static final class Word {
+            private final String text;
+            private final int language;
+
+            Word(String text, int language) {
+                this.text = text;
+                this.language = language;
+            }
+
+            @Override
+            public boolean equals(Object other) {
+                return other instanceof Word && text.equals(((Word) other).text) && language == ((Word) other).language;
+            }
+
+            @Override
+            public int hashCode() {
+                return 31 * text.hashCode() + language;
+            }
+        }
+
+        @Override
+        Integer get(String word) {
+            return counts.get(new Word(word, 1));
+        }
+
+        @Override
+        void put(String word, Integer count) {
+            counts.put(new Word(word, 1), count);
+        }
+    }
+
+    /** Its values are not plain data, and so stay on the heap. */
+    public static final class InBuilders extends InShape {
+        private final Map<String, StringBuilder> counts = new HashMap<>();
+
+        @Override
+        Integer get(String word) {
+            StringBuilder digits = counts.get(word);
+            return digits == null ? null : Integer.valueOf(digits.toString());
+        }
+
+        @Override
+        void put(String word, Integer count) {
+            StringBuilder digits = counts.computeIfAbsent(word, unused -> new StringBuilder());
+            digits.setLength(0);
+            digits.append(count.intValue());
+        }
+    }
+
     /** It only remembers the words. */
     public static final class InSet extends InShape {
         private final Set<String> counts = new HashSet<>();
