@@ -56,7 +56,7 @@ import "embed"
 //go:embed internal/disk/backupcopy/*[^t].go
 //go:embed internal/disk/dirlock/*[^t].go
 //go:embed internal/disk/filecache/*[^t].go
-//go:embed internal/disk/regularfile/*[^t].go
+//go:embed internal/disk/regularfile/*[^t].go internal/disk/regularfile/permit.go
 //go:embed internal/disk/wal/*[^t].go
 //go:embed internal/format/edgeproto/*[^t].go internal/format/edgeproto/request.go
 //go:embed internal/format/errcode/*[^t].go internal/format/errcode/text.go
