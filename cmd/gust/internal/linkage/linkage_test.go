@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -82,7 +83,10 @@ func TestAJarThatFitsAndOnesThatCannotBeRead(t *testing.T) {
 		if err := os.WriteFile(jar, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if missing := linkage.Check(storm, []string{jar}, []string{"io.github.guststream.internal.worker.Extensions", "no.Such"}); missing != nil {
+		missing := linkage.Check(storm, []string{jar}, []string{"io.github.guststream.internal.worker.Extensions", "no.Such"})
+		// The library uses Storm's Kafka connector only if the topology brings it.
+		missing = slices.DeleteFunc(missing, func(m linkage.Missing) bool { return !m.Fatal && strings.HasPrefix(m.What, "org.apache.storm.kafka.") })
+		if len(missing) > 0 {
 			t.Errorf("a JAR of %d bytes lacks %+v", len(content), missing)
 		}
 	}
