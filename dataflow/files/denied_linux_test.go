@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // splitsOfAUser lists on a thread that is subject to permissions, even if the test runs as root. The thread ends with its goroutine.
@@ -31,7 +32,7 @@ func splitsOfAUser(t *testing.T, s dataflow.Source[string]) (splits []dataflow.S
 		}
 		done <- err
 	}()
-	must(t, <-done)
+	testbed.Must(t, <-done)
 	return splits
 }
 
@@ -42,7 +43,7 @@ func TestAFileThatCannotBeOpenedGoesToNoTask(t *testing.T) {
 	first.byContents = true
 	readable := splitsOfAUser(t, first)
 	end, err := step(t, Lines(path, dataflow.Text()), readable[0].ID, nil, -1, new(batches[string]))
-	must(t, err)
+	testbed.Must(t, err)
 	for _, c := range []struct {
 		option            SourceOption
 		read, fails       bool
@@ -56,19 +57,19 @@ func TestAFileThatCannotBeOpenedGoesToNoTask(t *testing.T) {
 		core, logs := observer.New(zap.WarnLevel)
 		s := Lines(path, dataflow.Text(), c.option)
 		opened, err := s.Open(t.Context(), dataflow.Task{Count: c.workers, Log: zap.New(core)})
-		must(t, err, os.Chmod(path, 0))
+		testbed.Must(t, err, os.Chmod(path, 0))
 		r, _ := opened.(*reader[string])
 		r.IdentifyByContents(true)
 		for range 2 {
 			splits := splitsOfAUser(t, s)
 			if c.read { // The task that has read it may be opened after another has listed the files.
-				must(t, r.Ended(readable[0], end))
+				testbed.Must(t, r.Ended(readable[0], end))
 			}
 			if err := r.ReviewListing(); splits != nil || errors.Is(err, fs.ErrPermission) != c.fails || logs.Len() != c.warnings {
 				t.Errorf("%+v: got %q, %v and %v", c, fmt.Sprint(splits), err, logs.All())
 			}
 		}
-		must(t, os.Chmod(path, 0o600))
+		testbed.Must(t, os.Chmod(path, 0o600))
 		if splits := splitsOfAUser(t, s); !c.read && fmt.Sprint(splits) != fmt.Sprint(readable) {
 			t.Errorf("%+v: got %v, want %v", c, splits, readable)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/program"
 )
 
@@ -60,7 +61,7 @@ func TestBadRecordIsNamedByFileAndLine(t *testing.T) {
 	df := jobtest.New("bad")
 	in := dataflow.From(df, "in", JSONLines[order](path))
 	good, bad := jobtest.Collect(in, "good"), jobtest.Collect(dataflow.Rejected(in), "bad")
-	must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	if got := bad.Values(); !slices.Equal(good.Values(), orders) || len(got) != 1 || got[0].Split != path || got[0].Offset != 5 {
 		t.Errorf("got %v and %v", good.Values(), got)
 	}
@@ -72,12 +73,12 @@ func TestWatch(t *testing.T) {
 	got := jobtest.Collect(dataflow.From(df, "in", Lines(dir, dataflow.Text(), Watch(10*time.Millisecond))), "out")
 	job := jobtest.Start(t, df, nil, false)
 	for i, name := range []string{"a", "b"} {
-		must(t, os.Rename(save(t, filepath.Join(dir, name+".tmp"), name), filepath.Join(dir, name)))
+		testbed.Must(t, os.Rename(save(t, filepath.Join(dir, name+".tmp"), name), filepath.Join(dir, name)))
 		job.Await("the file "+name, func() bool { return len(got.Values()) > i })
 	}
-	must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nmore"), filepath.Join(dir, "a")))
+	testbed.Must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nmore"), filepath.Join(dir, "a")))
 	job.Await("the added line", func() bool { return slices.Contains(got.Values(), "more") })
-	must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nedited"), filepath.Join(dir, "a")))
+	testbed.Must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nedited"), filepath.Join(dir, "a")))
 	if err := job.Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "/a has changed") || len(got.Values()) != 3 {
 		t.Errorf("got %v and %v", got.Values(), err)
 	}
@@ -100,7 +101,7 @@ func TestEditingAFinishedFileHaltsTheNextRun(t *testing.T) {
 			})
 			job.Stop()
 		}
-		must(t, job.Wait())
+		testbed.Must(t, job.Wait())
 		save(t, path, "a\nc\nd\n")
 		if err := start().Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "it had 4 bytes, and now has 6") {
 			t.Errorf("with %d options, the run ended with %v", len(options), err)
@@ -115,7 +116,7 @@ func TestARecordWithoutItsTimeIsRejected(t *testing.T) {
 	df := jobtest.New("times")
 	in := dataflow.From(df, "in", JSONLines[stamped](path), dataflow.EventTime(func(s stamped) time.Time { return s.Time }, 0))
 	kept, bad := jobtest.Collect(in, "good"), jobtest.Collect(dataflow.Rejected(in), "bad")
-	must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	if len(kept.Values()) != 2 || len(bad.Values()) != 3 {
 		t.Fatalf("got %v and %v", kept.Values(), bad.Values())
 	}
@@ -150,7 +151,7 @@ func TestRelativePathsRunOnlyLocally(t *testing.T) {
 		}
 	}
 	_, err = program.Describe(job(dir).Topology())
-	must(t, err)
+	testbed.Must(t, err)
 	_, err = program.Run(t.Context(), job("").Topology(), 0, nil)
-	must(t, err)
+	testbed.Must(t, err)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestEachFileIsReadOnce(t *testing.T) {
@@ -35,21 +36,21 @@ func TestEachFileIsReadOnce(t *testing.T) {
 		}
 	}
 	path, twin, then := save(t, dir+"/log", "a\n"), save(t, dir+"/twin", "a\n"), time.Unix(1000, 0)
-	must(t, os.Symlink(twin, dir+"/link"), os.Chtimes(path, then, then), os.Chtimes(twin, then, then))
+	testbed.Must(t, os.Symlink(twin, dir+"/link"), os.Chtimes(path, then, then), os.Chtimes(twin, then, then))
 	run("[a a] <nil>")
 	for i := range 8 {
 		next := fmt.Sprint(dir, "/log.", i)
-		must(t, os.Rename(path, next))
+		testbed.Must(t, os.Rename(path, next))
 		path = next
 		run("[] <nil>")
 	}
-	must(t, os.Chtimes(save(t, dir+"/other", "b\n"), then, then))
+	testbed.Must(t, os.Chtimes(save(t, dir+"/other", "b\n"), then, then))
 	save(t, twin, "a\n")
 	run("[b] <nil>")
-	must(t, os.Remove(dir+"/link"))
+	testbed.Must(t, os.Remove(dir+"/link"))
 	save(t, twin, "c\nd\n")
 	run("[c d] <nil>")
-	must(t, os.Chtimes(save(t, twin, "c\ne\n"), time.Time{}, time.Now().Add(time.Minute)))
+	testbed.Must(t, os.Chtimes(save(t, twin, "c\ne\n"), time.Time{}, time.Now().Add(time.Minute)))
 	run("the same size, but other contents")
 }
 
@@ -68,7 +69,7 @@ func TestAValueMayEqualTheOnlyHeader(t *testing.T) {
 
 func TestZonesAreNotGuessed(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
-	must(t, err)
+	testbed.Must(t, err)
 	for cell, want := range map[string]string{
 		"01:00 CET": "01:00:00 +0100", "01:00 GMT": "01:00:00 +0000", "01:00 PST": "unknown zone PST", "03:30": "03:30:00 +0200", "02:30": "does not exist",
 	} {
@@ -89,17 +90,17 @@ func TestAFileIsNotReadAgainWhenItIsCompressed(t *testing.T) {
 			t.Fatalf("got %v and %v, want %v", out.Values(), err, want)
 		}
 	}
-	must(t, os.Chtimes(save(t, dir+"/log", "a\n"), then, then))
+	testbed.Must(t, os.Chtimes(save(t, dir+"/log", "a\n"), then, then))
 	run("a")
-	must(t, os.Chtimes(save(t, dir+"/log.gz", zipped("a\n")), then, then), os.Remove(dir+"/log"))
+	testbed.Must(t, os.Chtimes(save(t, dir+"/log.gz", zipped("a\n")), then, then), os.Remove(dir+"/log"))
 	run()
 	run()
-	must(t, os.Rename(dir+"/log.gz", dir+"/log.1.gz"), os.Chtimes(save(t, dir+"/other.gz", zipped("a\nb\n")), then, then))
+	testbed.Must(t, os.Rename(dir+"/log.gz", dir+"/log.1.gz"), os.Chtimes(save(t, dir+"/other.gz", zipped("a\nb\n")), then, then))
 	run("a", "b")
-	must(t, os.Chtimes(save(t, dir+"/app-01.log", "c\n"), then, then))
+	testbed.Must(t, os.Chtimes(save(t, dir+"/app-01.log", "c\n"), then, then))
 	run("c")
 	save(t, dir+"/app-01.log.gz", zipped("c\n")) // A logger does not keep the time of modification.
-	must(t, os.Remove(dir+"/app-01.log"))
+	testbed.Must(t, os.Remove(dir+"/app-01.log"))
 	run()
 }
 
@@ -114,20 +115,20 @@ func TestARenameBeyondTheWorkerIsReported(t *testing.T) {
 			}
 			path, s := save(t, paths[0][0], "a\n"), Lines(dir, dataflow.Text())
 			end, err := step(t, s, path, nil, -1, new(batches[string]))
-			must(t, err, rename(path, paths[1][0]))
+			testbed.Must(t, err, rename(path, paths[1][0]))
 			save(t, paths[1][1], "b\n")
 			core, logs := observer.New(zap.WarnLevel)
 			var first *reader[string]
 			for index := range tasks {
 				r, err := s.Open(t.Context(), dataflow.Task{Index: tasks - 1 - index, Count: 2, Log: zap.New(core)})
-				must(t, err)
+				testbed.Must(t, err)
 				first, _ = r.(*reader[string])
 			}
-			must(t, first.Ended(dataflow.Split{ID: path}, end))
+			testbed.Must(t, first.Ended(dataflow.Split{ID: path}, end))
 			for range 2 {
 				_, err = s.Splits(t.Context())
-				must(t, err)
-				must(t, first.ReviewListing())
+				testbed.Must(t, err)
+				testbed.Must(t, first.ReviewListing())
 			}
 			if logs.Len() != want || want > 0 && !strings.Contains(fmt.Sprint(logs.All()[0].ContextMap()), paths[1][0]+" is another name of "+path) {
 				t.Errorf("a %s with %d local tasks gave %v", name, tasks, logs.All())
@@ -138,12 +139,12 @@ func TestARenameBeyondTheWorkerIsReported(t *testing.T) {
 
 func TestARepeatedHourCausesAWarning(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
-	must(t, err)
+	testbed.Must(t, err)
 	for cell, want := range map[string]int{"01:59:59": 0, "02:00:00": 1, "02:59:59": 1, "03:00:00": 0, "02:30:00+01:00": 0} {
 		df, path := jobtest.New("copy"), save(t, t.TempDir()+"/in", "time\n"+strings.Repeat("2026-10-25 "+cell+"\n", 2))
 		out := jobtest.Collect(dataflow.From(df, "in", CSV[stamped](path, TimeLayout("", berlin))), "out")
 		core, logs := observer.New(zap.WarnLevel)
-		must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
+		testbed.Must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
 		if logs.Len() != want || len(out.Values()) != 2 || out.Values()[0].Time.IsZero() {
 			t.Errorf("%s gave %v and %v", cell, out.Values(), logs.All())
 		}
@@ -156,7 +157,7 @@ func TestALogThatIsCompressedOneRotationLater(t *testing.T) {
 	var second int64
 	write := func(name, text string) {
 		second++
-		must(t, os.Chtimes(save(t, dir+"/"+name, text), time.Time{}, time.Unix(second, 0)))
+		testbed.Must(t, os.Chtimes(save(t, dir+"/"+name, text), time.Time{}, time.Unix(second, 0)))
 	}
 	expect := func(want string) {
 		t.Helper()

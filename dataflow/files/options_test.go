@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // count runs a job with four workers to its end, and returns the number of its records and its error.
@@ -50,7 +51,7 @@ func TestNoFileIsReadAgainWithOtherOptions(t *testing.T) {
 	expect(count(t, state, func() dataflow.Source[before] { return CSV[before](dir) }), "[8] <nil>")
 	expect(count(t, state, latin), "[0] <nil>")
 	expect(count(t, state, func() dataflow.Source[after] { return CSV[after](dir, Separator(';'), MaxRecord(3)) }), "[0] <nil>")
-	must(t, os.Rename(dir+"/0", dir+"/0.1"))
+	testbed.Must(t, os.Rename(dir+"/0", dir+"/0.1"))
 	save(t, dir+"/new", "name\ncaf\xe9\n")
 	expect(count(t, state, latin), "[1] <nil>")
 	expect(count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }), "between CSV and lines")
@@ -67,7 +68,7 @@ func TestAReportWithATitleIsReplaced(t *testing.T) {
 		{"cat,c\nfay,f\n", "has changed since it was read"},
 	} {
 		path := save(t, dir+"/report.csv", "Daily report\n\nname,shop\n"+c.records)
-		must(t, os.Chtimes(path, time.Time{}, time.Unix(int64(1000+i), 0)))
+		testbed.Must(t, os.Chtimes(path, time.Time{}, time.Unix(int64(1000+i), 0)))
 		if got := count(t, state, func() dataflow.Source[row] { return CSV[row](dir) }); !strings.Contains(got, c.want) {
 			t.Fatalf("%q: got %s, want %s", c.records, got, c.want)
 		}
@@ -79,7 +80,7 @@ func TestALogWithABannerIsReplaced(t *testing.T) {
 	state := new(engine.Memory)
 	for i := range int64(2) {
 		path := save(t, dir+"/log", fmt.Sprintf("#Software: a server\n#Fields: time\n%d\n", i))
-		must(t, os.Chtimes(path, time.Time{}, time.Unix(1000+i, 0)))
+		testbed.Must(t, os.Chtimes(path, time.Time{}, time.Unix(1000+i, 0)))
 		if got := count(t, state, func() dataflow.Source[string] { return Lines(dir, dataflow.Text()) }); got != "[3] <nil>" {
 			t.Fatalf("got %s from log %d", got, i)
 		}

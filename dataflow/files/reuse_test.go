@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // rewriting is a directory whose files are written between the runs of one job.
@@ -31,11 +32,11 @@ type rewriting[T any] struct {
 func (r *rewriting[T]) expect(name, text, want, warning string) {
 	r.t.Helper()
 	r.second++
-	must(r.t, os.Chtimes(save(r.t, r.dir+"/"+name, text), time.Time{}, time.Unix(r.second, 0)))
+	testbed.Must(r.t, os.Chtimes(save(r.t, r.dir+"/"+name, text), time.Time{}, time.Unix(r.second, 0)))
 	core, logs := observer.New(zap.WarnLevel)
 	df := jobtest.New("copy")
 	out := jobtest.Collect(dataflow.From(df, "in", r.open(), dataflow.Tasks(4)), "out")
-	must(r.t, df.Run(r.t.Context(), dataflow.RunOptions{StateDir: r.state, Log: zap.New(core)}))
+	testbed.Must(r.t, df.Run(r.t.Context(), dataflow.RunOptions{StateDir: r.state, Log: zap.New(core)}))
 	var warnings []string
 	for _, entry := range logs.All() {
 		warnings = append(warnings, fmt.Sprint(entry.ContextMap()["error"]))
@@ -119,7 +120,7 @@ func TestALogThatGrowsAndGetsAnUnrelatedNameIsReadWithAWarning(t *testing.T) {
 		r.expect("current", "a\nb\n", "[b]", "")
 		r.expect("beside", "x\n", "[x]", "")
 		r.expect("longer", "x\ny\n", "[x y]", "")
-		must(r.t, os.Remove(r.dir+"/current"))
+		testbed.Must(r.t, os.Remove(r.dir+"/current"))
 		r.expect("@4000.s", "a\nb\nc\n", "[a b c]", "a path such as "+r.dir+"/current.1")
 	})
 }
@@ -141,24 +142,24 @@ func TestALogThatIsWrittenAfterItsRotationDisplacesNothing(t *testing.T) {
 	dir := t.TempDir()
 	s := textLines(dir + "/app.log")
 	r, err := s.Open(t.Context(), dataflow.Task{Wake: func() {}, Log: zap.NewNop()})
-	must(t, err)
+	testbed.Must(t, err)
 	var second int64
 	write := func(name, text string) {
 		second++
-		must(t, os.Chtimes(save(t, dir+"/"+name, text), time.Time{}, time.Unix(second, 0)))
+		testbed.Must(t, os.Chtimes(save(t, dir+"/"+name, text), time.Time{}, time.Unix(second, 0)))
 	}
 	listing := func() []dataflow.Split {
 		splits, err := s.Splits(t.Context())
-		must(t, err)
+		testbed.Must(t, err)
 		return splits
 	}
 	out := &batches[string]{room: 10}
 	read := func(splits []dataflow.Split) {
 		for _, split := range splits {
 			assigned, err := r.Assign(split, nil)
-			must(t, err)
+			testbed.Must(t, err)
 			f, _ := assigned.(*fileReader[string])
-			must(t, f.read(out))
+			testbed.Must(t, f.read(out))
 		}
 	}
 	own, _ := r.(*reader[string])
@@ -173,7 +174,7 @@ func TestALogThatIsWrittenAfterItsRotationDisplacesNothing(t *testing.T) {
 	read(late)
 	write("app.log", "x\ny\n")
 	read(listing())
-	must(t, r.Close())
+	testbed.Must(t, r.Close())
 	if want := []string{"a", "x", "b", "c", "y"}; !slices.Equal(out.values, want) {
 		t.Errorf("got %q, want %q", out.values, want)
 	}

@@ -76,28 +76,28 @@ func (l *rotating) write(count int) {
 		text = append(text, l.lines[len(l.lines)-1]+"\n"...)
 	}
 	file, err := os.OpenFile(l.name(0), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	must(l.t, err)
+	testbed.Must(l.t, err)
 	_, err = file.Write(text)
-	must(l.t, err, file.Close())
+	testbed.Must(l.t, err, file.Close())
 }
 
 // rotate compresses from the second generation on, as with delaycompress.
 func (l *rotating) rotate(truncate bool) {
 	for i := l.generations; i > 1; i-- {
-		must(l.t, os.Rename(l.name(i)+".gz", l.name(i+1)+".gz"))
+		testbed.Must(l.t, os.Rename(l.name(i)+".gz", l.name(i+1)+".gz"))
 	}
 	if l.generations > 0 {
 		text, err := os.ReadFile(l.name(1))
 		info, statErr := os.Stat(l.name(1))
-		must(l.t, err, statErr, os.Chtimes(save(l.t, l.dir+"/.gz", zipped(string(text))), info.ModTime(), info.ModTime()))
-		must(l.t, os.Remove(l.name(1)), os.Rename(l.dir+"/.gz", l.name(2)+".gz"))
+		testbed.Must(l.t, err, statErr, os.Chtimes(save(l.t, l.dir+"/.gz", zipped(string(text))), info.ModTime(), info.ModTime()))
+		testbed.Must(l.t, os.Remove(l.name(1)), os.Rename(l.dir+"/.gz", l.name(2)+".gz"))
 	}
 	l.generations++
 	if truncate {
 		text, err := os.ReadFile(l.name(0))
-		must(l.t, err, os.Rename(save(l.t, l.dir+"/.copy", string(text)), l.name(1)+".tmp"), os.Truncate(l.name(0), 0), os.Rename(l.name(1)+".tmp", l.name(1)))
+		testbed.Must(l.t, err, os.Rename(save(l.t, l.dir+"/.copy", string(text)), l.name(1)+".tmp"), os.Truncate(l.name(0), 0), os.Rename(l.name(1)+".tmp", l.name(1)))
 	} else {
-		must(l.t, os.Rename(l.name(0), l.name(1)))
+		testbed.Must(l.t, os.Rename(l.name(0), l.name(1)))
 	}
 	l.write(0)
 }
@@ -121,7 +121,7 @@ func TestLogsThatRotateBetweenRuns(t *testing.T) {
 			log.act(random, 4)
 			df := jobtest.New("copy")
 			out := jobtest.Collect(dataflow.From(df, "in", newApart(log.dir)), "out")
-			must(t, jobtest.Start(t, df, state, false).Wait())
+			testbed.Must(t, jobtest.Start(t, df, state, false).Wait())
 			if got := slices.Sorted(slices.Values(out.Values())); !slices.Equal(got, log.lines[before:]) {
 				t.Fatalf("seed %d: got %v, want %v", seed, got, log.lines[before:])
 			}
@@ -139,10 +139,10 @@ func TestLogsThatRotateWhileTheJobRunsAndIsKilled(t *testing.T) {
 		paths, err := filepath.Glob(output + "/part-*")
 		for _, path := range paths {
 			text, err := os.ReadFile(path)
-			must(t, err)
+			testbed.Must(t, err)
 			lines = append(lines, strings.Fields(string(text))...)
 		}
-		must(t, err)
+		testbed.Must(t, err)
 		slices.Sort(lines)
 		return lines
 	}
@@ -177,7 +177,7 @@ func TestAFileThatWasBegunIsFoundAfterARotation(t *testing.T) {
 		out := &batches[string]{room: 1}
 		log.write(3)
 		at, err := step(t, Lines(log.name(0), dataflow.Text()), log.name(0), nil, 1, out)
-		must(t, err)
+		testbed.Must(t, err)
 		for _, truncate := range rotations {
 			log.write(1)
 			log.rotate(truncate)
@@ -195,20 +195,20 @@ func TestALineThatIsBeingWrittenIsLeftForLater(t *testing.T) {
 	out := &batches[string]{room: 1}
 	s := Lines(path, dataflow.Text(), Watch(time.Nanosecond))
 	r, err := s.Open(t.Context(), dataflow.Task{Wake: func() {}, Log: zap.NewNop()})
-	must(t, err)
+	testbed.Must(t, err)
 	for _, contents := range []string{"a\nbc\n", ""} {
 		splits, err := s.Splits(t.Context())
-		must(t, err)
+		testbed.Must(t, err)
 		split, err := r.Assign(splits[0], nil)
-		must(t, err)
+		testbed.Must(t, err)
 		f, _ := split.(*fileReader[string])
-		must(t, f.read(out))
+		testbed.Must(t, f.read(out))
 		if contents != "" {
 			save(t, path, contents)
 		}
-		must(t, f.read(out))
+		testbed.Must(t, f.read(out))
 	}
-	must(t, r.Close())
+	testbed.Must(t, r.Close())
 	if !slices.Equal(out.values, []string{"a", "bc"}) {
 		t.Errorf("got %q", out.values)
 	}
@@ -220,15 +220,15 @@ func TestWithoutWatchAFileIsReadAsItIsAtItsTurn(t *testing.T) {
 		out := &batches[string]{room: 10}
 		s := Lines(path, dataflow.Text())
 		r, err := s.Open(t.Context(), dataflow.Task{Wake: func() {}, Log: zap.NewNop()})
-		must(t, err)
+		testbed.Must(t, err)
 		splits, err := s.Splits(t.Context())
-		must(t, err)
+		testbed.Must(t, err)
 		split, err := r.Assign(splits[0], nil)
-		must(t, err)
+		testbed.Must(t, err)
 		save(t, path, "a\nb")
 		f, _ := split.(*fileReader[string])
-		must(t, f.read(out))
-		must(t, r.Close())
+		testbed.Must(t, f.read(out))
+		testbed.Must(t, r.Close())
 		if !slices.Equal(out.values, []string{"a", "b"}) {
 			t.Errorf("listed with %q: got %q", listed, out.values)
 		}
@@ -297,7 +297,7 @@ func TestABackFillFromManyFilesFiresWindowsEarly(t *testing.T) {
 	}, 0))
 	counts := dataflow.Aggregate(dataflow.KeyBy(seconds, func(int64) bool { return true }), "count", dataflow.Tumbling(time.Hour), dataflow.Count[int64]())
 	dataflow.Discard(dataflow.Map(counts, func(dataflow.Result[bool, int64]) bool { return fired.Swap(true) }))
-	must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	if read.Load() != days*perDay {
 		t.Errorf("%d records were read", read.Load())
 	}

@@ -29,15 +29,15 @@ func tryOpen(t *testing.T, dir string, handle []byte) (dataflow.TransactionalWri
 func open(t *testing.T, dir string, handle []byte) dataflow.TransactionalWriter[string] {
 	t.Helper()
 	w, err := tryOpen(t, dir, handle)
-	must(t, err)
+	testbed.Must(t, err)
 	return w
 }
 
 func prepare(t *testing.T, w dataflow.TransactionalWriter[string], checkpoint int64, values ...string) []byte {
 	t.Helper()
-	must(t, w.Write(values, nil), w.Flush())
+	testbed.Must(t, w.Write(values, nil), w.Flush())
 	handle, err := w.Prepare(checkpoint)
-	must(t, err)
+	testbed.Must(t, err)
 	return handle
 }
 
@@ -45,14 +45,14 @@ func prepare(t *testing.T, w dataflow.TransactionalWriter[string], checkpoint in
 func visible(t *testing.T, dir string) (lines []string, hidden int) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
-	must(t, err)
+	testbed.Must(t, err)
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name(), ".") {
 			hidden++
 			continue
 		}
 		data, err := os.ReadFile(filepath.Join(dir, entry.Name()))
-		must(t, err)
+		testbed.Must(t, err)
 		lines = append(lines, strings.Fields(string(data))...)
 	}
 	return lines, hidden
@@ -69,7 +69,7 @@ func TestRecoveries(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "out")
 	w := open(t, dir, nil)
 	first := prepare(t, w, 1, "a", "b")
-	must(t, w.Write([]string{"lost"}, nil), w.Flush())
+	testbed.Must(t, w.Write([]string{"lost"}, nil), w.Flush())
 	expectVisible(t, dir, "", 4)
 	for range 2 {
 		w = open(t, dir, first)
@@ -78,16 +78,16 @@ func TestRecoveries(t *testing.T) {
 	}
 	w = open(t, dir, first)
 	second := prepare(t, w, 2, "c")
-	must(t, w.Commit(second), w.Write([]string{"lost"}, nil), w.Close())
+	testbed.Must(t, w.Commit(second), w.Write([]string{"lost"}, nil), w.Close())
 	expectVisible(t, dir, "a b c", 1)
 
 	// A consumer may take the files away, but a directory without the marker is not the same one.
 	parts, err := filepath.Glob(filepath.Join(dir, "part-*.jsonl"))
-	must(t, err, os.Remove(parts[0]), os.Remove(parts[1]))
+	testbed.Must(t, err, os.Remove(parts[0]), os.Remove(parts[1]))
 	if handle := prepare(t, open(t, dir, second), 3); handle != nil {
 		t.Errorf("an empty checkpoint has the handle %s", handle)
 	}
-	must(t, os.RemoveAll(dir))
+	testbed.Must(t, os.RemoveAll(dir))
 	for handle, want := range map[string]string{string(second): "is missing", string(second[:9]): "damaged", `{"version":2}`: "newer version"} {
 		if _, err := tryOpen(t, dir, []byte(handle)); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", handle, err)
@@ -98,7 +98,7 @@ func TestRecoveries(t *testing.T) {
 func TestJobOfTheSameNameCausesAnError(t *testing.T) {
 	dir := t.TempDir()
 	w := open(t, dir, nil)
-	must(t, w.Write([]string{"a"}, nil))
+	testbed.Must(t, w.Write([]string{"a"}, nil))
 	open(t, dir, nil)
 	if _, err := w.Prepare(1); err == nil || !strings.Contains(err.Error(), "another job") {
 		t.Errorf("got %v", err)
@@ -115,7 +115,7 @@ func TestPowerCuts(t *testing.T) {
 	expectVisible(t, dir, "a", 1)
 
 	// An empty checkpoint replaces the handle without a sync in this directory, so the rename must be durable by itself.
-	must(t, w.Commit(prepare(t, w, 2, "b")))
+	testbed.Must(t, w.Commit(prepare(t, w, 2, "b")))
 	disk.Cut()
 	disk.Reboot()
 	open(t, dir, nil)
@@ -126,17 +126,17 @@ func TestCopiesAndReplacedWritersRemoveNothing(t *testing.T) {
 	dir := t.TempDir()
 	w := open(t, dir, nil)
 	exported := prepare(t, w, 1, "a")
-	must(t, w.Commit(exported))
+	testbed.Must(t, w.Commit(exported))
 	taken, err := filepath.Glob(filepath.Join(dir, "part-*"))
-	must(t, err, os.Remove(taken[0]), w.Commit(prepare(t, w, 2, "b")))
+	testbed.Must(t, err, os.Remove(taken[0]), w.Commit(prepare(t, w, 2, "b")))
 	handle := prepare(t, w, 3, "c")
 	s := Sink(dir, dataflow.Text())
 	_, err = s.Open(t.Context(), dataflow.Task{Dataflow: "job", Operator: "out", JobID: "copy", Restored: true, Copied: true, Log: zap.NewNop()}, exported)
-	must(t, err)
+	testbed.Must(t, err)
 	_, err = s.Open(t.Context(), dataflow.Task{Dataflow: "job", Operator: "out", Confirm: func() error { return stateapi.ErrFenced }}, nil)
 	if !errors.Is(err, stateapi.ErrFenced) {
 		t.Errorf("got %v", err)
 	}
-	must(t, w.Commit(handle))
+	testbed.Must(t, w.Commit(handle))
 	expectVisible(t, dir, "b c", 1)
 }

@@ -25,10 +25,8 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
-	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
-
-var must = jobtest.Must
 
 type order struct {
 	ID    int     `json:"id"`
@@ -75,8 +73,8 @@ func (b *batches[T]) Decode(format dataflow.Format[T], data []byte, line int64, 
 func step[T any](tb testing.TB, source dataflow.Source[T], path string, at []byte, calls int, out *batches[T]) ([]byte, error) {
 	tb.Helper()
 	r, err := source.Open(tb.Context(), dataflow.Task{Wake: func() {}, Log: zap.NewNop()})
-	must(tb, err)
-	defer func() { must(tb, r.Close()) }()
+	testbed.Must(tb, err)
+	defer func() { testbed.Must(tb, r.Close()) }()
 	split, err := r.Assign(dataflow.Split{ID: path}, at)
 	if err != nil {
 		return nil, err
@@ -92,7 +90,7 @@ func step[T any](tb testing.TB, source dataflow.Source[T], path string, at []byt
 
 func save(tb testing.TB, path, contents string) string {
 	tb.Helper()
-	must(tb, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(contents), 0o600))
+	testbed.Must(tb, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(contents), 0o600))
 	return path
 }
 
@@ -102,14 +100,14 @@ func readAll[T any](tb testing.TB, open func(string, ...SourceOption) dataflow.S
 	path := save(tb, filepath.Join(tb.TempDir(), "in"), contents)
 	source := open(path, o...)
 	_, err := source.Describe()
-	must(tb, err)
+	testbed.Must(tb, err)
 	whole, single := &batches[T]{room: 100}, &batches[T]{room: 1}
 	if _, err := step(tb, source, path, nil, -1, whole); err != nil {
 		return whole, err
 	}
 	for at := []byte(nil); !single.ended; {
 		at, err = step(tb, source, path, at, 1, single)
-		must(tb, err)
+		testbed.Must(tb, err)
 	}
 	if a, b := fmt.Sprint(len(whole.values), whole.lines, whole.bad), fmt.Sprint(len(single.values), single.lines, single.bad); a != b {
 		tb.Fatalf("at once: %s\nwith restarts: %s", a, b)
@@ -181,7 +179,7 @@ func TestLongRecords(t *testing.T) {
 		for at, calls := []byte(nil), 1; !out.ended; calls = calls%5 + 1 {
 			var err error
 			at, err = step(t, lines(path, MaxRecord(len(fits))), path, at, calls, out)
-			must(t, err)
+			testbed.Must(t, err)
 		}
 		if !slices.Equal(out.values, []string{"a", fits, "b"}) || !slices.Equal(out.lines, []int64{1, 2, 5}) || len(out.bad) != 2 ||
 			!strings.HasPrefix(out.bad[1], "4: line 4: it is longer than 200000 bytes") {
@@ -204,7 +202,7 @@ func TestChangedFile(t *testing.T) {
 		path := save(t, filepath.Join(t.TempDir(), "in"), c.before)
 		out := &batches[order]{room: 1}
 		at, err := step(t, CSV[order](path), path, nil, 1, out)
-		must(t, err, os.Chtimes(save(t, path, c.after), time.Time{}, time.Unix(1000, 0)))
+		testbed.Must(t, err, os.Chtimes(save(t, path, c.after), time.Time{}, time.Unix(1000, 0)))
 		_, err = step(t, CSV[order](path), path, at, -1, out)
 		if !c.changed {
 			expect(t, name, out, err)
@@ -217,10 +215,10 @@ func TestChangedFile(t *testing.T) {
 func TestFileThatChangesWhileItIsOpen(t *testing.T) {
 	path := save(t, filepath.Join(t.TempDir(), "in"), strings.Repeat("line\n", bufferSize))
 	text, err := openText(path, nil)
-	must(t, err)
-	defer func() { must(t, text.file.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, text.file.Close()) }()
 	s, err := newScanner(text, 100)
-	must(t, err, os.Truncate(path, 2*bufferSize))
+	testbed.Must(t, err, os.Truncate(path, 2*bufferSize))
 	for err == nil {
 		_, err = s.next()
 	}
@@ -237,7 +235,7 @@ func TestDamagedInput(t *testing.T) {
 		}
 	}
 	good, err := new(fileReader[order]).Position()
-	must(t, err)
+	testbed.Must(t, err)
 	for _, at := range [][]byte{{}, good[:9], append([]byte{2}, good[1:]...)} {
 		if _, err := step(t, JSONLines[order]("in"), "in", at, 1, new(batches[order])); !errors.Is(err, engine.ErrHalted) {
 			t.Errorf("the position %x gave %v", at, err)
@@ -250,7 +248,7 @@ func TestListing(t *testing.T) {
 	for _, name := range []string{"a.csv", "b[1].txt", "c.tmp", ".d.csv", "_SUCCESS", "sub/e.csv", ".git/f.csv"} {
 		save(t, filepath.Join(dir, name), "")
 	}
-	must(t, os.Symlink(dir, filepath.Join(dir, "sub/loop")))
+	testbed.Must(t, os.Symlink(dir, filepath.Join(dir, "sub/loop")))
 	for pattern, want := range map[string]string{
 		"": "a.csv b[1].txt sub/e.csv", "*.csv": "a.csv", "*/*.csv": "sub/e.csv", "*.tmp": "c.tmp", "b[1].txt": "b[1].txt", ".d.csv": ".d.csv",
 		"*.json": "no readable file matches", "missing": "no such file", "[": "syntax error",

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 type stamped struct{ Time time.Time }
@@ -26,7 +27,7 @@ func copyWarnings(t *testing.T, in, out, stateDir string) string {
 	df := jobtest.New("copy")
 	records := dataflow.From(df, "in", JSONLines[stamped](in), dataflow.EventTime(func(s stamped) time.Time { return s.Time }, 0))
 	dataflow.To(records, "out", Sink(out, dataflow.JSON[stamped]()))
-	must(t, df.Run(t.Context(), dataflow.RunOptions{StateDir: stateDir, Log: zap.New(core)}))
+	testbed.Must(t, df.Run(t.Context(), dataflow.RunOptions{StateDir: stateDir, Log: zap.New(core)}))
 	var messages []string
 	for _, entry := range logs.All() {
 		messages = append(messages, entry.Message)
@@ -63,7 +64,7 @@ func TestWarnsOfALineBreakInARecord(t *testing.T) {
 	df := jobtest.New("breaks")
 	texts := dataflow.From(df, "in", dataflow.Slice([]string{"one", "two\nthree", "four\nfive"}))
 	dataflow.To(texts, "out", Sink(t.TempDir(), dataflow.Text()), dataflow.Tasks(1))
-	must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
+	testbed.Must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
 	if got := logs.FilterMessageSnippet("line break").Len(); got != 1 {
 		t.Errorf("the run warned %d times", got)
 	}

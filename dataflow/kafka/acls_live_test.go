@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
@@ -31,8 +32,8 @@ func allowWrite(t *testing.T, user string, kind kmsg.ACLResourceType, pattern km
 		ResourceType: kind, ResourceName: name, ResourcePatternType: pattern, Principal: "User:" + user, Host: "*",
 		Operation: kmsg.ACLOperationWrite, PermissionType: kmsg.ACLPermissionTypeAllow,
 	}}}).RequestWith(t.Context(), broker.Client)
-	must(t, err)
-	must(t, kerr.ErrorForCode(response.Results[0].ErrorCode))
+	testbed.Must(t, err)
+	testbed.Must(t, kerr.ErrorForCode(response.Results[0].ErrorCode))
 	patient.Until(t, "the ACL", func() bool {
 		found, err := (&kmsg.DescribeACLsRequest{
 			ResourceType: kind, ResourceName: &name, ResourcePatternType: pattern, Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
@@ -81,6 +82,6 @@ func TestLiteralACLsSuffice(t *testing.T) {
 		t.Errorf("a copy without ACLs gave %v", err)
 	}
 	write(t, w, "d")
-	must(t, w.Commit(handle), w.Commit(prepare(t, w)))
+	testbed.Must(t, w.Commit(handle), w.Commit(prepare(t, w)))
 	expectCommitted(t, topic, append(want, "c", "d")...)
 }

@@ -24,10 +24,7 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
-var (
-	must   = jobtest.Must
-	broker *kafkatest.Broker
-)
+var broker *kafkatest.Broker
 
 func TestMain(m *testing.M) {
 	if _, err := kafkatest.Jars(); err != nil {
@@ -55,7 +52,7 @@ func TestMain(m *testing.M) {
 func newTopic(t *testing.T, partitions int32, settings ...string) string {
 	t.Helper()
 	topic := fmt.Sprint(strings.ReplaceAll(t.Name(), "/", "."), "-", time.Now().UnixNano())
-	must(t, broker.CreateTopic(t.Context(), topic, partitions, settings...))
+	testbed.Must(t, broker.CreateTopic(t.Context(), topic, partitions, settings...))
 	return topic
 }
 
@@ -65,7 +62,7 @@ func sorted(values []string) string { return strings.Join(slices.Sorted(slices.V
 func committed(t *testing.T, topic string) []string {
 	t.Helper()
 	records, err := broker.ReadCommitted(t.Context(), topic)
-	must(t, err)
+	testbed.Must(t, err)
 	var values []string
 	for _, r := range records {
 		values = append(values, string(r.Value))
@@ -104,7 +101,7 @@ func TestCopyIsExactAcrossKillsAndABrokerRestart(t *testing.T) {
 			for range 1000 {
 				want = append(want, strconv.Itoa(len(want)))
 			}
-			must(t, broker.Produce(t.Context(), in, partition, want[len(want)-1000:]...))
+			testbed.Must(t, broker.Produce(t.Context(), in, partition, want[len(want)-1000:]...))
 		}
 	}
 	for round := range 6 {
@@ -112,7 +109,7 @@ func TestCopyIsExactAcrossKillsAndABrokerRestart(t *testing.T) {
 		feed()
 		job.Await("some output", func() bool { return len(committed(t, out)) > len(want)-3000 })
 		if feed(); round == 3 {
-			must(t, broker.Restart(t.Context()))
+			testbed.Must(t, broker.Restart(t.Context()))
 			feed()
 			expectCommitted(t, out, want...)
 			feed()
@@ -121,7 +118,7 @@ func TestCopyIsExactAcrossKillsAndABrokerRestart(t *testing.T) {
 	}
 	job := jobtest.Start(t, copyJob(Brokers(broker.Plain), in, out), state, true)
 	want = append(want, "last")
-	must(t, broker.Produce(t.Context(), in, 0, "last"))
+	testbed.Must(t, broker.Produce(t.Context(), in, 0, "last"))
 	expectCommitted(t, out, want...)
 	job.Finish()
 	expectCommitted(t, out, want...)
@@ -131,13 +128,13 @@ func TestLogins(t *testing.T) {
 	t.Parallel()
 	in, trust, key := newTopic(t, 1), broker.Dir+"/trust.pem", broker.Dir+"/key.pem"
 	file := filepath.Join(t.TempDir(), "password")
-	must(t, broker.Produce(t.Context(), in, 0, "a"), os.WriteFile(file, []byte("\uFEFF"+kafkatest.Password+"\r\n"), 0o600))
+	testbed.Must(t, broker.Produce(t.Context(), in, 0, "a"), os.WriteFile(file, []byte("\uFEFF"+kafkatest.Password+"\r\n"), 0o600))
 	sasl := func(mechanism string) Cluster {
 		return Cluster{Brokers: broker.SASL, TLS: true, CAFile: trust, Mechanism: mechanism, User: kafkatest.User, PasswordFile: file}
 	}
 	for _, c := range []Cluster{sasl("PLAIN"), sasl("SCRAM-SHA-256"), sasl("scram-sha-512"), {Brokers: broker.TLS, TLS: true, CAFile: trust, CertFile: key, KeyFile: key}} {
 		out := newTopic(t, 1)
-		must(t, jobtest.Start(t, copyJob(c, in, out, Bounded()), nil, false).Wait())
+		testbed.Must(t, jobtest.Start(t, copyJob(c, in, out, Bounded()), nil, false).Wait())
 		expectCommitted(t, out, "a")
 	}
 	wrong, untrusted, noFile := sasl("PLAIN"), sasl("PLAIN"), sasl("PLAIN")

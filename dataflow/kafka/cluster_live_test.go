@@ -33,7 +33,7 @@ func TestThreeBrokers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var err error
 			broker, err = kafkatest.StartCluster(t.Context(), kafkatest.Options{Dir: t.TempDir(), Jars: testbed.Need(t, jars)})
-			must(t, err)
+			testbed.Must(t, err)
 			defer broker.Close()
 			t.Run("default", repeatTests)
 			t.Run("silence", silenceABroker)
@@ -66,8 +66,8 @@ func lowerTransactionVersion(t *testing.T) {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, UpgradeType: safeDowngrade}}
 	response, err := request.RequestWith(t.Context(), broker.Client)
-	must(t, err)
-	must(t, kerr.ErrorForCode(response.ErrorCode))
+	testbed.Must(t, err)
+	testbed.Must(t, kerr.ErrorForCode(response.ErrorCode))
 	for _, node := range broker.Nodes {
 		patient.Until(t, "the lower version", func() bool {
 			versions, err := (&kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}).RequestWith(t.Context(), node.Client.SeedBrokers()[0])
@@ -108,14 +108,14 @@ func silenceABroker(t *testing.T) {
 	nodes[0].Signal(syscall.SIGSTOP)
 	defer nodes[0].Signal(syscall.SIGCONT)
 	feed()
-	must(t, nodes[1].AwaitBrokers(t.Context(), 2))
+	testbed.Must(t, nodes[1].AwaitBrokers(t.Context(), 2))
 	flow("Kafka's election")
 	feed()
 	job.Kill()
 	job = start()
 	flow("a restart")
 	nodes[0].Signal(syscall.SIGCONT)
-	must(t, nodes[1].AwaitBrokers(t.Context(), 3))
+	testbed.Must(t, nodes[1].AwaitBrokers(t.Context(), 3))
 	patient.Until(t, "the return of the leaders", func() bool {
 		response, err := kmsg.NewPtrElectLeadersRequest().RequestWith(t.Context(), broker.Client)
 		return err == nil && response.ErrorCode == 0 &&

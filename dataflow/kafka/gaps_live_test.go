@@ -21,25 +21,25 @@ import (
 func TestABoundedSourceEndsBehindOffsetsWithoutRecords(t *testing.T) {
 	t.Parallel()
 	topic := newTopic(t, 1)
-	must(t, broker.Produce(t.Context(), topic, 0, "kept"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "kept"))
 	begin := func(value string) *kgo.Client {
 		client, err := kgo.NewClient(kgo.SeedBrokers(broker.Plain), kgo.DefaultProduceTopic(topic), kgo.TransactionalID(topic+value),
 			kgo.TransactionTimeout(10*time.Minute))
-		must(t, err)
+		testbed.Must(t, err)
 		t.Cleanup(client.Close)
-		must(t, client.BeginTransaction(), client.ProduceSync(t.Context(), kgo.StringRecord(value)).FirstErr())
+		testbed.Must(t, client.BeginTransaction(), client.ProduceSync(t.Context(), kgo.StringRecord(value)).FirstErr())
 		return client
 	}
 	aborted := begin("aborted")
 	begin("open")
-	must(t, aborted.EndTransaction(t.Context(), kgo.TryAbort))
+	testbed.Must(t, aborted.EndTransaction(t.Context(), kgo.TryAbort))
 	partition := []kafkaclient.Partition{{Topic: topic}}
 	testbed.Until(t, "the abort", func() bool {
 		bounds, err := kafkaclient.BoundsOf(t.Context(), broker.Client, partition)
 		return err == nil && bounds[partition[0]].End == 2
 	})
 	job, got := read(t, nil, topic, Bounded())
-	must(t, job.Wait())
+	testbed.Must(t, job.Wait())
 	if sorted(got.Values()) != "kept" {
 		t.Errorf("got %v", got.Values())
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // noise returns a text that cannot be compressed.
@@ -42,7 +43,7 @@ func TestBatchesFitTheTopic(t *testing.T) {
 	for limit, values := range map[string][]string{"262144": small, "4000000": {noise(2 << 20)}} {
 		topic := newTopic(t, 1, "max.message.bytes="+limit)
 		w := open(t, textSink(topic), nil)
-		must(t, w.Commit(prepare(t, w, values...)))
+		testbed.Must(t, w.Commit(prepare(t, w, values...)))
 		expectCommitted(t, topic, values...)
 	}
 
@@ -71,7 +72,7 @@ func TestARecordMayFitOnlyWhenCompressed(t *testing.T) {
 	values = append(values, strings.Repeat("y", 300_000), noise(90_000))
 	topic := newTopic(t, 1, "max.message.bytes=100000")
 	w := open(t, textSink(topic), nil)
-	must(t, w.Commit(prepare(t, w, values...)))
+	testbed.Must(t, w.Commit(prepare(t, w, values...)))
 	expectCommitted(t, topic, values...)
 	if err := errors.Join(w.Write([]string{"a", noise(200_000)}, nil), w.Flush()); !errors.Is(err, engine.ErrHalted) {
 		t.Errorf("a record that cannot be compressed gave %v", err)
@@ -83,7 +84,7 @@ func TestAPartitionBehindATransactionIsNotIdle(t *testing.T) {
 	free, held, empty := newTopic(t, 1), newTopic(t, 1), newTopic(t, 1)
 	w := open(t, textSink(held), nil)
 	handle := prepare(t, w, "1000")
-	must(t, broker.Produce(t.Context(), free, 0, "1000", "5000", "9000"))
+	testbed.Must(t, broker.Produce(t.Context(), free, 0, "1000", "5000", "9000"))
 	df := jobtest.New("idle")
 	in := dataflow.From(df, "in", Source(Brokers(broker.Plain), free+","+held+","+empty, dataflow.JSON[int64]()),
 		dataflow.Tasks(1), dataflow.EventTime(time.UnixMilli, 0), dataflow.IdleAfter(time.Millisecond))
@@ -92,7 +93,7 @@ func TestAPartitionBehindATransactionIsNotIdle(t *testing.T) {
 	job.Await("the other partitions to be idle", func() bool {
 		return len(got.Values()) == 3 && !slices.ContainsFunc(job.Stats().Tasks[0].Splits, func(s graph.Split) bool { return !s.Idle && s.ID != held+"-0" })
 	})
-	must(t, w.Commit(handle))
+	testbed.Must(t, w.Commit(handle))
 	job.Await("the transaction's record", func() bool { return len(got.Values())+len(late.Values()) == 4 })
 	if len(late.Values()) > 0 {
 		t.Errorf("%v is late", late.Values())
@@ -102,7 +103,7 @@ func TestAPartitionBehindATransactionIsNotIdle(t *testing.T) {
 func TestTombstones(t *testing.T) {
 	t.Parallel()
 	topic := newTopic(t, 1)
-	must(t, broker.Client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("k")}).FirstErr(), broker.Produce(t.Context(), topic, 0, "", "a"))
+	testbed.Must(t, broker.Client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("k")}).FirstErr(), broker.Produce(t.Context(), topic, 0, "", "a"))
 	df := jobtest.New("tombstones")
 	jobtest.Collect(dataflow.From(df, "in", Source(Brokers(broker.Plain), topic, dataflow.JSON[int64]())), "out")
 	if err := jobtest.Start(t, df, nil, false).Wait(); err == nil || !strings.Contains(err.Error(), "it is a tombstone") {
@@ -120,12 +121,12 @@ func TestLatestSurvivesAnEarlyCrash(t *testing.T) {
 	got := jobtest.Collect(dataflow.From(df, "in", Source(Brokers(broker.Plain), topic, dataflow.Text(), FromLatest()), dataflow.Tasks(2)), "out")
 	job := jobtest.Start(t, df, state, false)
 	job.Await("the start", func() bool { return job.Stats().Phase == "running" })
-	must(t, broker.Produce(t.Context(), topic, 0, "a"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "a"))
 	job.Await("the record", func() bool { return len(got.Values()) == 1 })
 	job.Kill()
 	job, got = read(t, state, topic, FromLatest())
 	job.Await("a checkpoint", func() bool { return hasCheckpoint(job) })
-	must(t, broker.Produce(t.Context(), topic, 0, "b"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "b"))
 	job.Await("the next record", func() bool { return slices.Contains(got.Values(), "b") })
 	if job.Finish(); sorted(got.Values()) != "a b" {
 		t.Errorf("got %v", got.Values())
@@ -136,13 +137,13 @@ func TestLatestSurvivesAnEarlyCrash(t *testing.T) {
 func TestATruncationIsNoticed(t *testing.T) {
 	topic, state := newTopic(t, 1), new(engine.Memory)
 	segment := filepath.Join(broker.Dir, "log", topic+"-0", "00000000000000000000.log")
-	must(t, broker.Produce(t.Context(), topic, 0, "a"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "a"))
 	synced, err := os.Stat(segment)
-	must(t, err, broker.Produce(t.Context(), topic, 0, "lost"))
+	testbed.Must(t, err, broker.Produce(t.Context(), topic, 0, "lost"))
 	job, got := read(t, state, topic)
 	expectRead(t, job, got, "a", "lost")
 	broker.Kill()
-	must(t, os.Truncate(segment, synced.Size()), broker.Restart(t.Context()), broker.Produce(t.Context(), topic, 0, "b", "c"))
+	testbed.Must(t, os.Truncate(segment, synced.Size()), broker.Restart(t.Context()), broker.Produce(t.Context(), topic, 0, "b", "c"))
 	job, got = read(t, state, topic)
 	job.Await("a halt", func() bool { return job.Stats().Phase == "halted" || len(got.Values()) > 0 })
 	if reason := job.Stats().Reason; !strings.Contains(reason, "was truncated") {

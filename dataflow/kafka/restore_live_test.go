@@ -34,16 +34,16 @@ func TestACopyLeavesTheOriginalAlone(t *testing.T) {
 	topic, other := newTopic(t, 1), newTopic(t, 1)
 	w := open(t, textSink(topic), nil)
 	exported, want := prepare(t, w, "a"), []string{"a"}
-	must(t, w.Commit(exported))
+	testbed.Must(t, w.Commit(exported))
 	for range idsPerTask {
 		handle := prepare(t, w, "prepared")
 		write(t, w, "open")
 		_, renamed := tryOpen(t, textSink(other, TransactionalIDPrefix("copy")), "copy", exported)
 		_, elsewhere := openTask(t, textSink(topic), dataflow.Task{JobID: "other", Restored: true, Copied: true}, exported)
-		must(t, renamed, elsewhere, w.Commit(handle))
+		testbed.Must(t, renamed, elsewhere, w.Commit(handle))
 		want = append(want, "prepared", "open")
 	}
-	must(t, w.Commit(prepare(t, w)))
+	testbed.Must(t, w.Commit(prepare(t, w)))
 	expectCommitted(t, topic, want...)
 }
 
@@ -52,11 +52,11 @@ func TestAnOutdatedHandleCommitsNothing(t *testing.T) {
 	topic := newTopic(t, 1)
 	w := open(t, textSink(topic), nil)
 	exported := prepare(t, w, "a")
-	must(t, w.Commit(exported), w.Commit(prepare(t, w, "b")))
+	testbed.Must(t, w.Commit(exported), w.Commit(prepare(t, w, "b")))
 	write(t, w, "lost") // under the ID of the exported handle
 	open(t, textSink(topic), exported)
 	w = open(t, textSink(topic), exported)
-	must(t, w.Commit(prepare(t, w, "c")))
+	testbed.Must(t, w.Commit(prepare(t, w, "c")))
 	expectCommitted(t, topic, "a", "b", "c")
 
 	forgotten := []byte(`{"version":1,"stem":"gust-job-out-000000000000-0"}`)
@@ -64,7 +64,7 @@ func TestAnOutdatedHandleCommitsNothing(t *testing.T) {
 		t.Errorf("a job's own transaction that Kafka has forgotten gave %v", err)
 	}
 	_, err := openTask(t, textSink(topic), dataflow.Task{Restored: true}, forgotten)
-	must(t, err)
+	testbed.Must(t, err)
 }
 
 // Release 0.2.0 had the IDs and the handles that are still used for brokers before Kafka 3.0.
@@ -78,7 +78,7 @@ func TestAHandleWithoutATimeIsCommitted(t *testing.T) {
 	write(t, w, "lost")
 	open(t, textSink(topic), handle)
 	w = open(t, textSink(topic), handle)
-	must(t, w.Commit(prepare(t, w, "b")))
+	testbed.Must(t, w.Commit(prepare(t, w, "b")))
 	expectCommitted(t, topic, "a", "b")
 }
 
@@ -89,12 +89,12 @@ func TestAHandleWithoutATopicLeavesOtherTopicsAlone(t *testing.T) {
 	old.more = []kgo.Opt{kgo.MaxVersions(kversion.V2_7_0())}
 	w := open(t, old, nil)
 	exported := bytes.Replace(prepare(t, w, "a"), fmt.Appendf(nil, `,"topic":%q`, topic), nil, 1)
-	must(t, w.Commit(exported), w.Commit(prepare(t, w, "b")))
+	testbed.Must(t, w.Commit(exported), w.Commit(prepare(t, w, "b")))
 	write(t, w, "lost") // under the ID and the epoch of the exported handle
 	_, err := openTask(t, textSink(newTopic(t, 1)), dataflow.Task{JobID: "other", Restored: true, Copied: true}, exported)
-	must(t, err)
+	testbed.Must(t, err)
 	w = open(t, old, nil)
-	must(t, w.Commit(prepare(t, w, "c")))
+	testbed.Must(t, w.Commit(prepare(t, w, "c")))
 	expectCommitted(t, topic, "a", "b", "c")
 }
 
@@ -111,14 +111,14 @@ func TestAReplacedWriterAbortsNothing(t *testing.T) {
 	})
 	// One process is paused just after its confirmation, and another before it.
 	replaced, err := openTask(t, s, dataflow.Task{Confirm: func() error { takeOver(); return nil }}, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	takeOver()
 	if _, err := openTask(t, s, dataflow.Task{Confirm: func() error { return stateapi.ErrFenced }}, nil); !errors.Is(err, stateapi.ErrFenced) {
 		t.Errorf("got %v", err)
 	}
-	must(t, successor.Commit(handle))
+	testbed.Must(t, successor.Commit(handle))
 	write(t, replaced, "lost")
-	must(t, successor.Commit(prepare(t, successor, "b")))
+	testbed.Must(t, successor.Commit(prepare(t, successor, "b")))
 	patient.Until(t, "the abort of the replaced writer's transaction", func() bool {
 		prepare(t, successor)
 		return len(committed(t, topic)) >= 2
@@ -130,20 +130,20 @@ func TestLeftoversAreAbortedOrNamed(t *testing.T) {
 	t.Parallel()
 	topic := newTopic(t, 1)
 	surplus, err := openTask(t, textSink(topic), dataflow.Task{Index: 2, Count: 3}, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	write(t, surplus, "lost")
-	must(t, broker.Produce(t.Context(), topic, 0, "a"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "a"))
 	other, err := openTask(t, textSink(topic), dataflow.Task{JobID: "other"}, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	handle := prepare(t, other, "b")
 	core, logs := observer.New(zap.WarnLevel)
 	_, err = openTask(t, textSink(topic), dataflow.Task{Count: 2, Log: zap.New(core)}, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	expectCommitted(t, topic, "a")
 	patient.Until(t, "a warning", func() bool {
 		return slices.ContainsFunc(logs.All(), func(e observer.LoggedEntry) bool { return strings.Contains(fmt.Sprint(e.ContextMap()), "holds back") })
 	})
-	must(t, other.Commit(handle))
+	testbed.Must(t, other.Commit(handle))
 	expectCommitted(t, topic, "a", "b")
 }
 
@@ -152,6 +152,6 @@ func TestARollbackAbortsTheOpenTransaction(t *testing.T) {
 	topic := newTopic(t, 1)
 	t.Run("closed", func(t *testing.T) { write(t, open(t, textSink(topic), nil), "lost") })
 	w := open(t, textSink(topic), nil)
-	must(t, w.Commit(prepare(t, w, "a")))
+	testbed.Must(t, w.Commit(prepare(t, w, "a")))
 	expectCommitted(t, topic, "a")
 }

@@ -40,7 +40,7 @@ func openTask(t *testing.T, s dataflow.Sink[string], task dataflow.Task, handle 
 	task.Dataflow, task.Operator, task.Log = cmp.Or(task.Dataflow, "job"), "out", cmp.Or(task.Log, zap.NewNop())
 	w, err := s.Open(t.Context(), task, handle)
 	if err == nil {
-		t.Cleanup(func() { must(t, w.Close()) })
+		t.Cleanup(func() { testbed.Must(t, w.Close()) })
 	}
 	transactional, _ := w.(dataflow.TransactionalWriter[string])
 	return transactional, err
@@ -49,20 +49,20 @@ func openTask(t *testing.T, s dataflow.Sink[string], task dataflow.Task, handle 
 func open(t *testing.T, s dataflow.Sink[string], handle []byte) dataflow.TransactionalWriter[string] {
 	t.Helper()
 	w, err := tryOpen(t, s, "job", handle)
-	must(t, err)
+	testbed.Must(t, err)
 	return w
 }
 
 func write(t *testing.T, w dataflow.Writer[string], values ...string) {
 	t.Helper()
-	must(t, w.Write(values, nil), w.Flush())
+	testbed.Must(t, w.Write(values, nil), w.Flush())
 }
 
 func prepare(t *testing.T, w dataflow.TransactionalWriter[string], values ...string) []byte {
 	t.Helper()
 	write(t, w, values...)
 	handle, err := w.Prepare(0)
-	must(t, err)
+	testbed.Must(t, err)
 	return handle
 }
 
@@ -106,7 +106,7 @@ func TestRecoveries(t *testing.T) {
 						write(t, w, "early")
 						want = append(want, "early")
 					}
-					must(t, w.Commit(handle))
+					testbed.Must(t, w.Commit(handle))
 				}
 				if prepare(t, w, "dropped"); round%2 == 0 {
 					write(t, w, "lost")
@@ -114,7 +114,7 @@ func TestRecoveries(t *testing.T) {
 				open(t, s, handle)
 				w = open(t, s, handle)
 			}
-			must(t, w.Commit(prepare(t, w, "last")))
+			testbed.Must(t, w.Commit(prepare(t, w, "last")))
 			expectCommitted(t, topic, append(want, "last")...)
 		})
 	}
@@ -127,7 +127,7 @@ func TestExpiredTransactionHalts(t *testing.T) {
 	w := open(t, s, nil)
 	handle := prepare(t, w, "expired")
 	expired, err := decodeTransaction(handle)
-	must(t, err, testbed.Await(t.Context(), "the timeout", 100*time.Millisecond, func() (bool, error) {
+	testbed.Must(t, err, testbed.Await(t.Context(), "the timeout", 100*time.Millisecond, func() (bool, error) {
 		response, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{expired.id()}}).RequestWith(t.Context(), broker.Client)
 		return err == nil && response.TransactionStates[0].State == "CompleteAbort", err
 	}))
@@ -139,7 +139,7 @@ func TestExpiredTransactionHalts(t *testing.T) {
 		}
 	}
 	w = open(t, textSink(topic, SkipExpired()), handle)
-	must(t, w.Commit(prepare(t, w, "next")))
+	testbed.Must(t, w.Commit(prepare(t, w, "next")))
 	expectCommitted(t, topic, "next")
 }
 
@@ -149,8 +149,8 @@ func TestJobsDoNotFenceEachOther(t *testing.T) {
 	w := open(t, textSink(topic), nil)
 	handle := prepare(t, w, "a")
 	other, err := tryOpen(t, textSink(topic), "other", nil)
-	must(t, err)
-	must(t, other.Commit(prepare(t, other, "b")), w.Commit(handle))
+	testbed.Must(t, err)
+	testbed.Must(t, other.Commit(prepare(t, other, "b")), w.Commit(handle))
 	expectCommitted(t, topic, "a", "b")
 }
 
@@ -162,7 +162,7 @@ func TestNothingIsLeftOpen(t *testing.T) {
 	write(t, w, "lost")
 	// An upgrade changes the prefix. If the old IDs kept a transaction open, it would hide all later records.
 	w = open(t, textSink(topic, TransactionalIDPrefix("new")), handle)
-	must(t, w.Commit(prepare(t, w, "b")))
+	testbed.Must(t, w.Commit(prepare(t, w, "b")))
 	expectCommitted(t, topic, "a", "b")
 }
 
@@ -189,7 +189,7 @@ func TestJobsOfOneNameDoNotFenceEachOther(t *testing.T) {
 	}
 	var inner error
 	outer := run("a", func() { inner = run("b", func() {}) })
-	must(t, outer, inner)
+	testbed.Must(t, outer, inner)
 	expectCommitted(t, topic, "a", "b")
 }
 

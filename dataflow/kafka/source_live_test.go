@@ -50,15 +50,16 @@ func hasCheckpoint(job *jobtest.Job) bool {
 func TestBoundedSourceReadsOnlyCommittedRecords(t *testing.T) {
 	t.Parallel()
 	first, second := newTopic(t, 1), newTopic(t, 3)
-	must(t, broker.Produce(t.Context(), second, 1, "plain"))
+	testbed.Must(t, broker.Produce(t.Context(), second, 1, "plain"))
 	w := open(t, textSink(first), nil)
 	handle := prepare(t, w, "committed")
-	must(t, w.Commit(handle))
+	testbed.Must(t, w.Commit(handle))
 	write(t, w, "aborted")
 	w = open(t, textSink(first), handle)
 	write(t, w, "open")
 	job, got := read(t, nil, first+", "+second, Bounded())
-	if must(t, job.Wait()); sorted(got.Values()) != "committed plain" {
+	testbed.Must(t, job.Wait())
+	if sorted(got.Values()) != "committed plain" {
 		t.Errorf("got %v", got.Values())
 	}
 }
@@ -67,18 +68,18 @@ func TestLatestIsResolvedOnceAndNewPartitionsAreReadWhole(t *testing.T) {
 	t.Parallel()
 	topic, state := newTopic(t, 1), new(engine.Memory)
 	options := []SourceOption{FromLatest(), Discover(100 * time.Millisecond), Group(topic)}
-	must(t, broker.Produce(t.Context(), topic, 0, "old"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "old"))
 	job, got := read(t, state, topic, options...)
 	expectRead(t, job, got)
 
-	must(t, broker.GrowTopic(t.Context(), topic, 2), broker.Produce(t.Context(), topic, 0, "a"), broker.Produce(t.Context(), topic, 1, "b"))
+	testbed.Must(t, broker.GrowTopic(t.Context(), topic, 2), broker.Produce(t.Context(), topic, 0, "a"), broker.Produce(t.Context(), topic, 1, "b"))
 	job, got = read(t, state, topic, options...)
 	job.Await("what was written while the job was stopped", func() bool { return len(got.Values()) == 2 })
-	must(t, broker.GrowTopic(t.Context(), topic, 3), broker.Produce(t.Context(), topic, 2, "c", "d", "e"))
+	testbed.Must(t, broker.GrowTopic(t.Context(), topic, 3), broker.Produce(t.Context(), topic, 2, "c", "d", "e"))
 	partitions := []kafkaclient.Partition{{Topic: topic}, {Topic: topic, Number: 1}, {Topic: topic, Number: 2}}
 	job.Await("the group's offsets", func() bool {
 		offsets, err := kafkaclient.Committed(t.Context(), broker.Client, topic, partitions)
-		must(t, err)
+		testbed.Must(t, err)
 		return offsets[partitions[0]].Next == 2 && offsets[partitions[1]].Next == 1 && offsets[partitions[2]].Next == 3
 	})
 	expectRead(t, job, got, "a", "b", "c", "d", "e")
@@ -94,16 +95,17 @@ func TestRecordsAndStartTime(t *testing.T) {
 		{Topic: topic, Offset: 3, Time: start.Add(time.Second)},
 	}
 	w, err := RecordSink(cluster, topic, dataflow.Text(), AtOnce()).Open(t.Context(), dataflow.Task{Log: zap.NewNop()}, nil)
-	must(t, err)
-	must(t, w.Write(records, nil), w.Flush(), w.Close())
+	testbed.Must(t, err)
+	testbed.Must(t, w.Write(records, nil), w.Flush(), w.Close())
 	df := jobtest.New("records")
 	got := jobtest.Collect(dataflow.From(df, "in", RecordSource(cluster, topic, dataflow.Text(), FromTime(start), Bounded())), "out")
-	must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	if diff := cmp.Diff(records[1:], got.Values()); diff != "" {
 		t.Error(diff)
 	}
 	job, none := read(t, nil, topic, FromTime(start.Add(time.Hour)), Bounded())
-	if must(t, job.Wait()); len(none.Values()) > 0 {
+	testbed.Must(t, job.Wait())
+	if len(none.Values()) > 0 {
 		t.Errorf("from after the last record: %v", none.Values())
 	}
 }
@@ -111,7 +113,7 @@ func TestRecordsAndStartTime(t *testing.T) {
 func TestBadRecordIsNamed(t *testing.T) {
 	t.Parallel()
 	topic := newTopic(t, 1)
-	must(t, broker.Produce(t.Context(), topic, 0, "1", "{oops"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "1", "{oops"))
 	df := jobtest.New("bad")
 	jobtest.Collect(dataflow.From(df, "in", Source(Brokers(broker.Plain), topic, dataflow.JSON[int]())), "out")
 	if err := jobtest.Start(t, df, nil, false).Wait(); err == nil || !strings.Contains(err.Error(), `offset 1 of split "`+topic+`-0"`) {
@@ -129,15 +131,15 @@ func TestRemovedOffsetHalts(t *testing.T) {
 			t.Fatalf("got %v and %v", got.Values(), err)
 		}
 	}
-	must(t, broker.Produce(t.Context(), topic, 0, "a"))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "a"))
 	job, got := read(t, state, topic)
 	expectRead(t, job, got, "a")
-	must(t, broker.Produce(t.Context(), topic, 0, "removed", "b"), broker.DeleteRecords(t.Context(), topic, 0, 2))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "removed", "b"), broker.DeleteRecords(t.Context(), topic, 0, 2))
 	halts("is 1, but the partition begins at 2")
 	job, got = read(t, state, topic, SkipRemoved())
 	expectRead(t, job, got, "b")
 
-	must(t, broker.RecreateTopic(t.Context(), topic, 1), broker.Produce(t.Context(), topic, 0, "w", "x", "y", "z"))
+	testbed.Must(t, broker.RecreateTopic(t.Context(), topic, 1), broker.Produce(t.Context(), topic, 0, "w", "x", "y", "z"))
 	halts("deleted and created again")
 }
 
@@ -145,10 +147,10 @@ func TestAPatternOutlivesOneOfItsTopics(t *testing.T) {
 	t.Parallel()
 	old, kept, state := newTopic(t, 1), newTopic(t, 1), new(engine.Memory)
 	pattern := "/" + t.Name() + "-.*/"
-	must(t, broker.Produce(t.Context(), old, 0, "a"))
+	testbed.Must(t, broker.Produce(t.Context(), old, 0, "a"))
 	job, got := read(t, state, pattern)
 	expectRead(t, job, got, "a")
-	must(t, broker.DeleteTopic(t.Context(), old))
+	testbed.Must(t, broker.DeleteTopic(t.Context(), old))
 	testbed.Until(t, "the topic is gone", func() bool {
 		left, err := kafkaclient.Partitions(t.Context(), broker.Client, []string{pattern})
 		return err == nil && len(left) == 1
@@ -158,13 +160,13 @@ func TestAPatternOutlivesOneOfItsTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	must(t, broker.Produce(t.Context(), kept, 0, "b"))
+	testbed.Must(t, broker.Produce(t.Context(), kept, 0, "b"))
 	job, got = read(t, state, pattern, SkipRemoved())
 	expectRead(t, job, got, "b")
-	must(t, broker.Produce(t.Context(), kept, 0, "c"))
+	testbed.Must(t, broker.Produce(t.Context(), kept, 0, "c"))
 	job, got = read(t, state, pattern, SkipRemoved(), Discover(50*time.Millisecond))
 	job.Await("a checkpoint", func() bool { return len(got.Values()) > 0 && hasCheckpoint(job) })
-	must(t, broker.CreateTopic(t.Context(), old, 1), broker.Produce(t.Context(), old, 0, "d"))
+	testbed.Must(t, broker.CreateTopic(t.Context(), old, 1), broker.Produce(t.Context(), old, 0, "d"))
 	if err := job.Wait(); !strings.Contains(fmt.Sprint(err), "exists again") {
 		t.Fatal(err)
 	}
@@ -180,13 +182,13 @@ func TestATopicIsDeletedUnderARunningJob(t *testing.T) {
 	job := jobtest.Start(t, df, nil, true)
 	reads := func(topic, value string) {
 		t.Helper()
-		must(t, broker.Produce(t.Context(), topic, 0, value))
+		testbed.Must(t, broker.Produce(t.Context(), topic, 0, value))
 		job.Await("the record "+value, func() bool { return slices.Contains(got.Values(), value) && hasCheckpoint(job) })
 	}
 	reads(old, "a")
-	must(t, broker.DeleteTopic(t.Context(), old))
+	testbed.Must(t, broker.DeleteTopic(t.Context(), old))
 	reads(kept, "b")
-	must(t, broker.CreateTopic(t.Context(), old, 1))
+	testbed.Must(t, broker.CreateTopic(t.Context(), old, 1))
 	reads(old, "c")
 	reads(kept, "d")
 }
@@ -195,9 +197,9 @@ func TestATopicIsDeletedUnderARunningJob(t *testing.T) {
 func TestConsumerNeverSkips(t *testing.T) {
 	t.Parallel()
 	topic := newTopic(t, 1)
-	must(t, broker.Produce(t.Context(), topic, 0, "removed", "a"), broker.DeleteRecords(t.Context(), topic, 0, 1))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, "removed", "a"), broker.DeleteRecords(t.Context(), topic, 0, 1))
 	c, err := kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{Cluster: Brokers(broker.Plain), Wake: func() {}, Warn: func(error) {}})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(c.Close)
 	queue := c.Add(kafkaclient.Partition{Topic: topic}, kafkaclient.Position{Epoch: kafkaclient.NoEpoch}, 0)
 	var running sync.WaitGroup
@@ -217,7 +219,7 @@ func TestBacklog(t *testing.T) {
 	t.Parallel()
 	const count = 20_000
 	topic := newTopic(t, 1)
-	must(t, broker.Produce(t.Context(), topic, 0, strings.Fields(strings.Repeat("x ", count))...))
+	testbed.Must(t, broker.Produce(t.Context(), topic, 0, strings.Fields(strings.Repeat("x ", count))...))
 	job, _ := read(t, nil, topic)
 	job.Await("the last record", func() bool {
 		for _, task := range job.Stats().Tasks {
@@ -236,18 +238,18 @@ func TestBacklog(t *testing.T) {
 // BenchmarkRead shows the cost of a record in the read path, without a format's.
 func BenchmarkRead(b *testing.B) {
 	topic, records := fmt.Sprint("benchmark-", time.Now().UnixNano()), make([]string, 10_000)
-	must(b, broker.CreateTopic(b.Context(), topic, 4))
+	testbed.Must(b, broker.CreateTopic(b.Context(), topic, 4))
 	for i := range records {
 		records[i] = fmt.Sprintf(`{"user":"%036x","page":"%036x","ad":"%036x","type":"view","time":%d}`, i*7919, i*104729, i%1000, i)
 	}
 	for i := 0; i < b.N; i += len(records) {
-		must(b, broker.Produce(b.Context(), topic, int32(i/len(records)%4), records[:min(len(records), b.N-i)]...))
+		testbed.Must(b, broker.Produce(b.Context(), topic, int32(i/len(records)%4), records[:min(len(records), b.N-i)]...))
 	}
 	df := dataflow.New("benchmark")
 	dataflow.Discard(dataflow.From(df, "in", Source[int](Brokers(broker.Plain), topic, length{}, Bounded())))
 	b.ReportAllocs()
 	b.ResetTimer()
-	must(b, jobtest.Start(b, df, nil, false).Wait())
+	testbed.Must(b, jobtest.Start(b, df, nil, false).Wait())
 }
 
 // length is a format that decodes a value as its length.
@@ -265,7 +267,7 @@ func TestTheBacklogGrowsWhileTheSourceIsPaused(t *testing.T) {
 	job.Await("a checkpoint", func() bool { return hasCheckpoint(job) })
 	job.SetActive(false)
 	for sent := int64(1); sent <= 2; sent++ { // The second record is not even fetched.
-		must(t, broker.Produce(t.Context(), topic, 0, "a"))
+		testbed.Must(t, broker.Produce(t.Context(), topic, 0, "a"))
 		job.Await("the backlog", func() bool {
 			var backlog int64
 			for _, task := range job.Stats().Tasks {

@@ -21,22 +21,23 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/conformtest"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestConformance(t *testing.T) {
 	d := start(t, "ALTER ROLE ann SET timezone = UTC")
 	conn, user, err := d.address.connect(t.Context())
-	must(t, err)
-	defer func() { must(t, conn.Close(t.Context())) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, conn.Close(t.Context())) }()
 	w := &writer[struct{}]{session: session{ctx: t.Context(), conn: conn, user: user}}
 	conformtest.Run(t, conformtest.Connector{
 		Tag: "json", TimeUnit: time.Microsecond, DurationUnit: time.Microsecond, Divisor: 5,
 		Carry: func(t *testing.T, cases []*conformtest.Case) {
 			t.Helper()
 			for i, c := range cases {
-				must(t, w.run("BEGIN"))
+				testbed.Must(t, w.run("BEGIN"))
 				carry(t, w, c, i%3)
-				must(t, w.run("ROLLBACK"))
+				testbed.Must(t, w.run("ROLLBACK"))
 			}
 		},
 	})
@@ -49,7 +50,7 @@ func carry(t *testing.T, w *writer[struct{}], c *conformtest.Case, route int) {
 	for _, f := range c.Shape.Fields {
 		columns = append(columns, quote(columnName(c.Shape, f))+" "+naturalType(f.Shape))
 	}
-	must(t, w.run("CREATE TABLE t ("+strings.Join(columns, ", ")+", PRIMARY KEY (serial))"))
+	testbed.Must(t, w.run("CREATE TABLE t ("+strings.Join(columns, ", ")+", PRIMARY KEY (serial))"))
 	w.sink = sinkOf[struct{}](gotype.Of(c.Shape.Type), Server{URL: "postgres://db"}, "t", [][]string{nil, {"serial"}, nil}[route])
 	to := &w.sink.target
 	c.Refusal = w.sink.err
@@ -59,10 +60,10 @@ func carry(t *testing.T, w *writer[struct{}], c *conformtest.Case, route int) {
 	if c.Refusal != nil {
 		return
 	}
-	must(t, w.chooseRoute(to))
+	testbed.Must(t, w.chooseRoute(to))
 	for _, r := range c.Records {
 		w.staged = false
-		must(t, w.run("SAVEPOINT record"))
+		testbed.Must(t, w.run("SAVEPOINT record"))
 		line, err := w.encoder.appendRow(nil, r.Value)
 		if err == nil && route == 2 {
 			err = w.sendSingly(to, line)
@@ -72,10 +73,10 @@ func carry(t *testing.T, w *writer[struct{}], c *conformtest.Case, route int) {
 		r.Err = err
 		if err == nil {
 			row, err := w.query("SELECT to_jsonb(t) FROM t")
-			must(t, err)
+			testbed.Must(t, err)
 			r.Saw("SQL", rowFromSQL(t, c.Shape, row[0]))
 		}
-		must(t, w.run("ROLLBACK TO record"))
+		testbed.Must(t, w.run("ROLLBACK TO record"))
 	}
 }
 
@@ -113,7 +114,7 @@ func rowFromSQL(t *testing.T, record *conformtest.Shape, text []byte) map[string
 	var row map[string]any
 	decoder := json.NewDecoder(strings.NewReader(string(text)))
 	decoder.UseNumber()
-	must(t, decoder.Decode(&row))
+	testbed.Must(t, decoder.Decode(&row))
 	for _, f := range record.Fields {
 		name := columnName(record, f)
 		row[name] = fromSQL(row[name], strings.TrimSuffix(naturalType(f.Shape), "[]"))

@@ -19,8 +19,6 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/pgtest"
 )
 
-var must = jobtest.Must
-
 type database struct {
 	*pgtest.Server
 	t       *testing.T
@@ -30,7 +28,7 @@ type database struct {
 func (d database) query(statements string) string {
 	d.t.Helper()
 	text, err := d.Query(d.t.Context(), statements)
-	must(d.t, err)
+	testbed.Must(d.t, err)
 	return text
 }
 
@@ -45,7 +43,7 @@ func start(t *testing.T, statements string) database {
 	t.Helper()
 	testbed.Need(t, pgtest.Programs)
 	server, err := pgtest.Start(t.Context())
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(server.Close)
 	d := database{server, t, Server{URL: server.URL, Password: func() (string, error) { return pgtest.Password, nil }}}
 	d.query(statements)
@@ -60,16 +58,16 @@ type pair struct {
 func open(t *testing.T, s dataflow.Sink[pair], task dataflow.Task, handle []byte) dataflow.TransactionalWriter[pair] {
 	t.Helper()
 	w, err := s.Open(t.Context(), task, handle)
-	must(t, err)
-	t.Cleanup(func() { must(t, w.Close()) })
+	testbed.Must(t, err)
+	t.Cleanup(func() { testbed.Must(t, w.Close()) })
 	return w.(dataflow.TransactionalWriter[pair]) //nolint:errcheck // the sink is transactional
 }
 
 func prepare(t *testing.T, w dataflow.TransactionalWriter[pair], rows ...pair) []byte {
 	t.Helper()
-	must(t, w.Write(rows, nil))
+	testbed.Must(t, w.Write(rows, nil))
 	handle, err := w.Prepare(1)
-	must(t, err)
+	testbed.Must(t, err)
 	return handle
 }
 
@@ -80,19 +78,19 @@ func TestAHandleIsCommittedOnce(t *testing.T) {
 	s, task := Insert[pair](d.address, `"a b"."T;"`), dataflow.Task{JobID: "1"}
 	paused := open(t, s, task, nil)
 	exported := prepare(t, paused, pair{1, "a"})
-	must(t, paused.Write([]pair{{9, "lost"}}, nil))
+	testbed.Must(t, paused.Write([]pair{{9, "lost"}}, nil))
 	d.expect(all, "")
 	open(t, s, task, exported)
 	w := open(t, s, task, exported)
 	if d.expect(all, "a"); paused.Commit(exported) == nil {
 		t.Error("a replaced writer has committed")
 	}
-	must(t, w.Commit(prepare(t, w, pair{2, "b"})))
+	testbed.Must(t, w.Commit(prepare(t, w, pair{2, "b"})))
 	prepare(t, w, pair{9, "lost"})
 	w = open(t, s, dataflow.Task{JobID: "1", Restored: true}, exported)
 	handle := prepare(t, w, pair{3, "c"})
 	open(t, s, dataflow.Task{JobID: "2", Restored: true, Copied: true}, nil)
-	must(t, w.Commit(handle))
+	testbed.Must(t, w.Commit(handle))
 	open(t, s, dataflow.Task{JobID: "2", Restored: true, Copied: true}, handle)
 	d.expect(all, "abc")
 
@@ -108,13 +106,13 @@ func TestAHandleWithSeveralPartsIsWrittenAgain(t *testing.T) {
 	s, task := Insert[pair](d.address, "t"), dataflow.Task{JobID: "1"}
 	w := open(t, s, task, nil)
 	for k := range int64(count) {
-		must(t, w.Write([]pair{{k, fmt.Sprintf("%0100d", k)}}, nil))
+		testbed.Must(t, w.Write([]pair{{k, fmt.Sprintf("%0100d", k)}}, nil))
 	}
 	w = open(t, s, task, prepare(t, w))
 	d.expect("SELECT count(*) || ' ' || count(DISTINCT k) FROM t WHERE v::bigint = k", fmt.Sprint(count, count))
 
 	// This part is refused after Write has returned.
-	must(t, w.Write([]pair{{-1, strings.Repeat("x", sendBytes)}}, nil))
+	testbed.Must(t, w.Write([]pair{{-1, strings.Repeat("x", sendBytes)}}, nil))
 	if _, err := w.Prepare(2); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "= (-1, xxx") {
 		t.Errorf("got %.200v", err)
 	}
@@ -145,7 +143,7 @@ func TestJobsAreExactAcrossKillsAndACrashOfTheServer(t *testing.T) {
 		if round == 1 {
 			d.Crash()
 			job.Await("a reason", func() bool { return strings.Contains(job.Stats().Reason, "connect") })
-			must(t, d.Resume(t.Context()))
+			testbed.Must(t, d.Resume(t.Context()))
 		}
 		job.Kill()
 	}
@@ -179,7 +177,7 @@ func TestValuesArriveUnchanged(t *testing.T) {
 		Ratio       float64
 	}
 	at := time.Date(2030, 1, 2, 0, 30, 0, 1000, time.FixedZone("", 3600))
-	must(t, write(t, Insert[record](d.address, "t"),
+	testbed.Must(t, write(t, Insert[record](d.address, "t"),
 		record{"\\N\t'\r\n\\.é", []byte{0, '\\'}, nil, at, at, time.Minute, []string{`a"\`, ""}, map[string]int{"\n": 1}, "fine", "0.10", true, 0.1}))
 	d.expect(`SELECT (text, bytes, at, day, span, tags, doc, mood, price, ok, ratio) = (E'\\N\t''\r\n\\.é', '\x005c'::bytea, '2030-01-01 23:30:00.000001Z'::timestamptz,
 		'2030-01-02'::date, '1 minute'::interval, ARRAY['a"\', ''], '{"\n":1}'::jsonb, 'fine'::mood, 0.1, true, 0.1::float8) AND missing IS NULL FROM t`, "t")
@@ -196,7 +194,7 @@ func TestANullInAKeyAddsNoSecondRow(t *testing.T) {
 		t.Error(err)
 	}
 	for v := range int64(2) {
-		must(t, write(t, Upsert[row](d.address, "merged", "k", "j"), row{V: v}))
+		testbed.Must(t, write(t, Upsert[row](d.address, "merged", "k", "j"), row{V: v}))
 	}
 	d.expect("SELECT string_agg(v::text, ' ') FROM merged", "1")
 }

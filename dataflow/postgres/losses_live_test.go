@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // datedVisit has the method MarshalJSON of its time, which leaves the page out.
@@ -39,7 +40,7 @@ func TestAJobWarnsOfLostFieldsAndGoesOn(t *testing.T) {
 	df := jobtest.New("visits")
 	visits := dataflow.From(df, "in", dataflow.Slice([]boxedVisit{{[]any{datedVisit{Page: "home"}}}}))
 	dataflow.To(visits, "out", Insert[boxedVisit](d.address, "visits"))
-	must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
+	testbed.Must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
 	d.expect("SELECT count(*) FROM visits", "1")
 	if logs.FilterMessageSnippet("does not write all of a record").Len() == 0 {
 		t.Errorf("the run warned: %v", logs.All())

@@ -30,7 +30,7 @@ func TestAPromotedStandby(t *testing.T) {
 		t.Run(fmt.Sprint("ThatLacks", lost), func(t *testing.T) {
 			primary := start(t, "CREATE TABLE t (k bigint, v text)")
 			server, err := primary.StartStandby(t.Context())
-			must(t, err)
+			testbed.Must(t, err)
 			t.Cleanup(server.Close)
 			standby := database{Server: server, t: t}
 			address := primary.address
@@ -51,7 +51,7 @@ func TestAPromotedStandby(t *testing.T) {
 			send(lost)
 			job.Drain()
 			primary.Crash()
-			must(t, standby.Resume(t.Context()))
+			testbed.Must(t, standby.Resume(t.Context()))
 
 			job.Restart()
 			if err := job.TryDrain(); errors.Is(err, engine.ErrHalted) || !strings.Contains(fmt.Sprint(err), "is a standby") {
@@ -63,7 +63,7 @@ func TestAPromotedStandby(t *testing.T) {
 				expectHalt(t, err, fmt.Sprintf("has committed %d transactions", 1+lost))
 				standby.expect("SELECT count(*) FROM t", "1")
 			} else {
-				must(t, err)
+				testbed.Must(t, err)
 				standby.expect("SELECT count(*) FROM t", "2")
 			}
 		})
@@ -76,9 +76,9 @@ func TestACheckpointWithoutRowsCommitsNothing(t *testing.T) {
 	s := Insert[pair](d.address, "t")
 	task := dataflow.Task{JobID: "1"}
 	w := open(t, s, task, nil)
-	must(t, w.Commit(prepare(t, w, pair{1, "a"})))
+	testbed.Must(t, w.Commit(prepare(t, w, pair{1, "a"})))
 	empty := prepare(t, w)
-	must(t, w.Write([]pair{{2, strings.Repeat("x", sendBytes)}}, nil), w.Flush(), w.Commit(empty))
+	testbed.Must(t, w.Write([]pair{{2, strings.Repeat("x", sendBytes)}}, nil), w.Flush(), w.Commit(empty))
 	open(t, s, task, empty)
 	d.expect("SELECT count(*) || ' ' || (SELECT number FROM gust_commits) FROM t", "1 1")
 
@@ -102,7 +102,7 @@ func TestRecoverySendsPartsWithoutTimeLimits(t *testing.T) {
 	task := dataflow.Task{JobID: "1"}
 	w := open(t, s, task, nil)
 	for k := range int64(count) {
-		must(t, w.Write([]pair{{k, strings.Repeat("x", 1000)}}, nil))
+		testbed.Must(t, w.Write([]pair{{k, strings.Repeat("x", 1000)}}, nil))
 	}
 	open(t, s, task, prepare(t, w))
 	d.expect("SELECT count(*) FROM t", strconv.Itoa(count))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/pgtest"
 )
 
@@ -29,7 +30,7 @@ func TestInsertsWhereCopyDoesNotApply(t *testing.T) {
 		CREATE TABLE ruled (k bigint, v text); CREATE TABLE diverted (k bigint, v text, line serial);
 		CREATE RULE divert AS ON INSERT TO ruled DO INSTEAD INSERT INTO diverted VALUES (NEW.k, NEW.v);
 		CREATE TABLE secured (k bigint, v text); ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON secured USING (v = current_user)`)
-	must(t, write(t, Insert[pair](d.address, "seen"), pair{7, "a"}), write(t, Insert[pair](d.address, "ruled"), pair{2, "a"}, pair{1, "b"}))
+	testbed.Must(t, write(t, Insert[pair](d.address, "seen"), pair{7, "a"}), write(t, Insert[pair](d.address, "ruled"), pair{2, "a"}, pair{1, "b"}))
 	d.expect("SELECT k || v FROM base", "7a")
 	d.expect("SELECT string_agg(v, '' ORDER BY line) || (SELECT count(*) FROM ruled) FROM diverted", "ab0")
 	expectHalt(t, write(t, Insert[pair](d.address, "seen"), pair{8, "a"}, pair{-1, "b"}), "(k, v) = (-1, b)")
@@ -50,7 +51,7 @@ func TestInsertsWhereCopyDoesNotApply(t *testing.T) {
 
 	// No record is at fault here, and a grant cures it.
 	d.query("REVOKE INSERT ON secured FROM bob")
-	must(t, w.Write([]pair{{4, "bob"}}, nil))
+	testbed.Must(t, w.Write([]pair{{4, "bob"}}, nil))
 	if err := w.Flush(); err == nil || errors.Is(err, engine.ErrHalted) {
 		t.Errorf("without the privilege: %v", err)
 	}
@@ -108,7 +109,7 @@ func TestUpsertsThatAreValidOnlyInTheirOrder(t *testing.T) {
 		Note  *string
 	}
 	d := start(t, "CREATE TABLE users (id int PRIMARY KEY, name text UNIQUE, photo bytea, note text); INSERT INTO users VALUES (1, 'ann'), (2, 'max')")
-	must(t, write(t, Upsert[user](d.address, "users", "id"),
+	testbed.Must(t, write(t, Upsert[user](d.address, "users", "id"),
 		user{ID: 2, Name: "none"}, user{1, "max", []byte{0, '\\'}, new("\\N\t\n\\")}, user{2, "ann", []byte{}, new("")}, user{ID: 3, Name: "eve"}))
 	d.expect("SELECT json_agg(json_build_array(name, photo, note) ORDER BY id) FROM users",
 		`[["max", "\\x005c", "\\N\t\n\\"], ["ann", "\\x", ""], ["eve", null, null]]`)
@@ -117,7 +118,7 @@ func TestUpsertsThatAreValidOnlyInTheirOrder(t *testing.T) {
 func TestOptionsOfLibpq(t *testing.T) {
 	d := start(t, "CREATE TABLE t (k bigint, v text)")
 	parsed, err := url.Parse(d.URL)
-	must(t, err)
+	testbed.Must(t, err)
 	port := parsed.Port()
 	for _, address := range []string{
 		d.URL + "?keepalives=1&keepalives_idle=30&keepalives_interval=5&keepalives_count=3&gssencmode=disable&load_balance_hosts=random",

@@ -23,6 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestFieldsAndColumnsOfDifferentTypes(t *testing.T) {
@@ -40,7 +41,7 @@ func TestFieldsAndColumnsOfDifferentTypes(t *testing.T) {
 		None  *time.Time
 	}
 	r := record{new(`\x41`), 2, new(5), true, time.Unix(1, 0).In(time.FixedZone("", 3600)), 0.1, math.Inf(1), new("[1]"), new(time.Minute), nil}
-	must(t, write(t, Insert[record](d.address, "t"), r))
+	testbed.Must(t, write(t, Insert[record](d.address, "t"), r))
 	d.expect("SELECT concat_ws(' ', encode(raw, 'hex'), whole, count, flag::text, at, price, most, doc, span, none) FROM t",
 		"5c783431 2 5 true 1970-01-01T00:00:01Z 0.1 Infinity [1] 00:01:00")
 	r.Whole = 1.5
@@ -59,14 +60,14 @@ func stored[V any](d database, columnType string, value V) string {
 		return "refused: " + err.Error()
 	}
 	w, _ := opened.(dataflow.TransactionalWriter[row])
-	defer func() { must(d.t, w.Close()) }()
+	defer func() { testbed.Must(d.t, w.Close()) }()
 	if err = w.Write([]row{{value}, {value}}, nil); err == nil {
 		_, err = w.Prepare(1)
 	}
 	if err != nil {
 		return "refused: " + err.Error()
 	}
-	must(d.t, w.Commit(nil))
+	testbed.Must(d.t, w.Commit(nil))
 	return d.query("SET timezone = UTC; SELECT coalesce(v::text, 'NULL') FROM one") + strings.Repeat(" rounded", log.Len())
 }
 
@@ -133,7 +134,7 @@ func TestResultsKeepTheirKeysAndDates(t *testing.T) {
 	}
 	d := start(t, `CREATE TABLE days (operator text, key jsonb, start date, "end" timestamp, value bigint, UNIQUE (key, start))`)
 	london, err := time.LoadLocation("Europe/London")
-	must(t, err)
+	testbed.Must(t, err)
 	noon := time.Date(2026, 3, 29, 12, 0, 0, 0, time.UTC)
 	df := jobtest.New("test")
 	events := dataflow.From(df, "in", dataflow.Slice([]event{{noon, "ann"}, {noon, "bob"}, {noon.AddDate(0, 0, 1), "ann"}}),
@@ -141,7 +142,7 @@ func TestResultsKeepTheirKeysAndDates(t *testing.T) {
 	visits := dataflow.KeyBy(events, func(e event) visit { return visit{e.User, "home"} })
 	dataflow.To(dataflow.Aggregate(visits, "count", dataflow.Days(london), dataflow.Count[event]()), "out",
 		Upsert[dataflow.Result[visit, int64]](d.address, "days", "key", "start"))
-	must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	d.expect(`SELECT string_agg(concat_ws(' ', key->>'user', start, "end"), ', ' ORDER BY key, start) FROM days`,
 		"ann 2026-03-29 2026-03-29 23:00:00, ann 2026-03-30 2026-03-30 23:00:00, bob 2026-03-29 2026-03-29 23:00:00")
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/conformtest"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/jsonform"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // generated is the format JSON for a type that is only known when the test runs.
@@ -45,7 +46,7 @@ func TestConformance(t *testing.T) {
 			texts := [][]byte{}
 			for _, r := range c.Accepted() {
 				text, err := redigo.Bytes(conn.Do("GETDEL", "c:"+serialOf(r.Value)))
-				must(t, err)
+				testbed.Must(t, err)
 				texts = append(texts, text)
 			}
 			requests = append(requests, conformtest.Request{"do": "read_json", "texts": texts})
@@ -66,11 +67,11 @@ func store(t *testing.T, server Server, c *conformtest.Case) {
 		return
 	}
 	w, err := s.Open(t.Context(), dataflow.Task{}, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	for _, r := range c.Records {
 		r.Err = w.Write([]reflect.Value{r.Value}, nil)
 	}
-	must(t, w.Flush(), w.Close())
+	testbed.Must(t, w.Flush(), w.Close())
 }
 
 func TestKeysWithUnexportedFieldsStayApart(t *testing.T) {
@@ -78,11 +79,11 @@ func TestKeysWithUnexportedFieldsStayApart(t *testing.T) {
 	type update = dataflow.Update[visit, int64]
 	server, conn := start(t)
 	w, err := Sink(server, "c", update.ID, dataflow.JSON[update]()).Open(t.Context(), dataflow.Task{}, nil)
-	must(t, err)
+	testbed.Must(t, err)
 	updates := make([]update, 2)
 	updates[0].Key = visit{"ann", "home"}
 	updates[1].Key = visit{"bob", "home"}
-	must(t, w.Write(updates, nil), w.Flush(), w.Close())
+	testbed.Must(t, w.Write(updates, nil), w.Flush(), w.Close())
 	for _, u := range updates {
 		expect(t, conn, u.Key.user, "EVAL", "return cjson.decode(redis.call('GET', KEYS[1])).key.user", 1, "c:"+u.ID())
 	}

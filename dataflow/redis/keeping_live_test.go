@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // warningsOf opens a sink, writes a result, and returns what that has logged.
@@ -23,8 +24,8 @@ func warningsOf(t *testing.T, s dataflow.Sink[string], result string) string {
 	t.Helper()
 	core, logs := observer.New(zap.WarnLevel)
 	w, err := s.Open(t.Context(), dataflow.Task{Log: zap.New(core)}, nil)
-	must(t, err)
-	must(t, w.Write([]string{result}, nil), w.Flush(), w.Close())
+	testbed.Must(t, err)
+	testbed.Must(t, w.Write([]string{result}, nil), w.Flush(), w.Close())
 	var text strings.Builder
 	for _, entry := range logs.All() {
 		fmt.Fprintln(&text, entry.ContextMap())

@@ -28,27 +28,25 @@ import (
 
 const password = "hunter2-hunter2"
 
-var must = jobtest.Must
-
 // start returns a server, and a connection to its database.
 func start(t *testing.T) (Server, redigo.Conn) {
 	t.Helper()
 	testbed.NeedProgram(t, "redis-server", "make storm-redis")
 	address, dir := testbed.Addr(t), t.TempDir()
 	host, port, err := net.SplitHostPort(address)
-	must(t, err)
+	testbed.Must(t, err)
 	process, err := testbed.Start(testbed.Command{
 		Name: "redis-server", Dir: dir, Log: filepath.Join(dir, "log"),
 		Argv: []string{"redis-server", "--bind", host, "--port", port, "--save", "", "--requirepass", password},
 	})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(process.Kill)
 	var conn redigo.Conn
-	must(t, testbed.Await(t.Context(), "Redis", 10*time.Millisecond, func() (bool, error) {
+	testbed.Must(t, testbed.Await(t.Context(), "Redis", 10*time.Millisecond, func() (bool, error) {
 		conn, err = redigo.Dial("tcp", address, redigo.DialPassword(password), redigo.DialDatabase(3))
 		return err == nil, process.Ended()
 	}))
-	t.Cleanup(func() { must(t, conn.Close()) })
+	t.Cleanup(func() { testbed.Must(t, conn.Close()) })
 	return Server{Address: address, Database: 3, Password: func() (string, error) { return password, nil }}, conn
 }
 
@@ -80,7 +78,7 @@ func TestTwoReplicasWriteEachResultOnce(t *testing.T) {
 		dataflow.To(counts, "out", Sink(server, "c", count.ID, dataflow.JSON[count](), AppendTo("feed")))
 		jobs = append(jobs, jobtest.Start(t, df, nil, false))
 	}
-	must(t, jobs[0].Wait(), jobs[1].Wait())
+	testbed.Must(t, jobs[0].Wait(), jobs[1].Wait())
 	expect(t, conn, "3000", "XLEN", "feed")
 	expect(t, conn, "3001", "DBSIZE")
 	if value, err := redigo.String(conn.Do("GET", "c:count/1000-2000/7")); err != nil || !strings.Contains(value, `"value":10}`) {
@@ -94,12 +92,13 @@ func TestWriter(t *testing.T) {
 		return Sink(server, "p", func(s string) string { return s[:1] }, dataflow.Text(), AppendTo("feed"), Expire(time.Hour))
 	}
 	w, err := sink(server).Open(t.Context(), dataflow.Task{}, nil)
-	must(t, err)
-	defer func() { must(t, w.Close()) }()
+	testbed.Must(t, err)
+	defer func() { testbed.Must(t, w.Close()) }()
 
 	// A result that cannot be added to the stream must not count as written.
 	expect(t, conn, "OK", "SET", "feed", "no stream")
-	if must(t, w.Write([]string{"a1", "a2"}, nil)); w.Flush() == nil {
+	testbed.Must(t, w.Write([]string{"a1", "a2"}, nil))
+	if w.Flush() == nil {
 		t.Error("the stream's wrong type was not reported")
 	}
 	expect(t, conn, "1", "DEL", "feed", "p:a")
@@ -107,7 +106,7 @@ func TestWriter(t *testing.T) {
 	// The writer survives the loss of its connection and of its script.
 	expect(t, conn, "1", "CLIENT", "KILL", "TYPE", "normal")
 	expect(t, conn, "OK", "SCRIPT", "FLUSH")
-	must(t, w.Write([]string{"b\r\n')"}, nil), w.Flush())
+	testbed.Must(t, w.Write([]string{"b\r\n')"}, nil), w.Flush())
 	expect(t, conn, "a1", "GET", "p:a")
 	expect(t, conn, "b\r\n')", "GET", "p:b")
 	expect(t, conn, "2", "XLEN", "feed")
@@ -133,7 +132,7 @@ func TestAvroHasTheDateOfACalendarWindow(t *testing.T) {
 	format := avro.Format[row](kafka.Registry{URL: registry.URL}, avro.Subject("days"))
 	sink := Sink(server, "days", func(row) string { return "a" }, format)
 	w, err := sink.Open(gotype.WithCalendars(t.Context(), gotype.Calendars{calendar}), dataflow.Task{}, nil)
-	must(t, err)
-	must(t, w.Write([]row{{begins}}, nil), w.Flush(), w.Close())
+	testbed.Must(t, err)
+	testbed.Must(t, w.Write([]row{{begins}}, nil), w.Flush(), w.Close())
 	expect(t, conn, "\x00\x00\x00\x00\x07\x04", "GET", "days:a") // Avro writes day 2 as 4.
 }

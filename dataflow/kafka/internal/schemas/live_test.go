@@ -42,8 +42,6 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 )
 
-var must = jobtest.Must
-
 type services struct {
 	*kafkatest.Broker
 	kdc *kdctest.KDC
@@ -68,10 +66,10 @@ func TestAgainstRealServices(t *testing.T) {
 		"listener.name.sasl_ssl.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required " +
 			`unsecuredLoginStringClaim_sub="broker" unsecuredValidatorRequiredScope="kafka";`,
 	}})
-	must(t, err)
+	testbed.Must(t, err)
 	t.Cleanup(s.Close)
 	s.client, err = sr.NewClient(sr.URLs(direct.String()))
-	must(t, err)
+	testbed.Must(t, err)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, _ := r.BasicAuth(); s.down.Load() || password != kafkatest.Password {
 			s.refused.Add(1)
@@ -91,8 +89,9 @@ func TestAgainstRealServices(t *testing.T) {
 
 func (s *services) topic(t *testing.T, name string, values ...string) {
 	t.Helper()
-	if must(t, s.CreateTopic(t.Context(), name, 1)); values != nil {
-		must(t, s.Produce(t.Context(), name, 0, values...))
+	testbed.Must(t, s.CreateTopic(t.Context(), name, 1))
+	if values != nil {
+		testbed.Must(t, s.Produce(t.Context(), name, 0, values...))
 	}
 }
 
@@ -199,18 +198,18 @@ func (s *services) testAvroLikeJava(t *testing.T) {
 			o.Note, note = &o.Name, map[string]string{"string": o.Name}
 		}
 		line, err := json.Marshal(map[string]any{"id": o.ID, "name": o.Name, "note": note, "price": o.Price, "sizes": o.Sizes, "labels": o.Labels, "at": o.At.UnixMilli()})
-		must(t, err)
+		testbed.Must(t, err)
 		orders, lines = append(orders, o), append(append(lines, line...), '\n')
 	}
 	s.topic(t, "orders")
-	must(t, writeAll(t, kafka.Sink(kafka.Brokers(s.Plain), "orders", avro.Format[order](s.registry)), orders...), os.WriteFile(s.Dir+"/orders", lines, 0o600))
+	testbed.Must(t, writeAll(t, kafka.Sink(kafka.Brokers(s.Plain), "orders", avro.Format[order](s.registry)), orders...), os.WriteFile(s.Dir+"/orders", lines, 0o600))
 	registered, err := s.client.SchemaByVersion(t.Context(), "orders-value", -1)
-	must(t, err)
+	testbed.Must(t, err)
 	library := testbed.NeedPart(t, "build/connectors/java", "make oracles")
 	out, err := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-cp", library+"/*", "testdata/Records.java", registered.Schema.Schema, s.Dir+"/orders").Output()
-	must(t, err)
+	testbed.Must(t, err)
 	records, err := s.ReadCommitted(t.Context(), "orders")
-	must(t, err)
+	testbed.Must(t, err)
 	want := strings.Fields(string(out))
 	if len(records) != len(orders) || len(want) != len(orders) {
 		t.Fatalf("%d records, and %d from Java", len(records), len(want))
@@ -226,7 +225,8 @@ func (s *services) testAvroLikeJava(t *testing.T) {
 	job := jobtest.Start(t, df, nil, false)
 	job.Await("a second request", func() bool { return s.refused.Load() >= 2 })
 	s.down.Store(false)
-	if must(t, job.Wait()); !reflect.DeepEqual(got.Values(), orders) || rejected.Values() != nil {
+	testbed.Must(t, job.Wait())
+	if !reflect.DeepEqual(got.Values(), orders) || rejected.Values() != nil {
 		t.Errorf("got %d records, and rejected %.1v", len(got.Values()), rejected.Values())
 	}
 	type incompatible struct{ Other int32 }
@@ -239,7 +239,7 @@ func (s *services) testAvroLikeJava(t *testing.T) {
 func (s *services) record(t *testing.T, subject string, schema sr.Schema, body string) string {
 	t.Helper()
 	id, err := s.client.RegisterSchema(t.Context(), subject, schema, -1, -1)
-	must(t, err)
+	testbed.Must(t, err)
 	header, _ := new(sr.ConfluentHeader).AppendEncode(nil, id, nil)
 	return string(header) + body
 }
@@ -259,7 +259,8 @@ func (s *services) testOtherSchemas(t *testing.T) {
 	s.topic(t, "users", older, s.record(t, "newer", newer, "\x00\x0e\x06bob"), "{}", "\x00\x00\x00\x77\x77", older+"x", older[:6],
 		s.record(t, "cased", of(`{"name":"NAME","type":"string"}`), "\x00"), s.record(t, "lacking", of(`{"name":"x","type":"int"}`), "\x00"))
 	df, got, rejected := reading(kafka.Source(kafka.Brokers(s.Plain), "users", avro.Format[user](s.registry), kafka.Bounded()))
-	if must(t, jobtest.Start(t, df, nil, false).Wait()); !reflect.DeepEqual(got.Values(), []user{{"ann", nil}, {"bob", new(int64(7))}}) {
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
+	if !reflect.DeepEqual(got.Values(), []user{{"ann", nil}, {"bob", new(int64(7))}}) {
 		t.Error(got.Values())
 	}
 	for i, want := range []string{"does not begin with", "does not know its schema 30583", "is longer", "short", "needs the tag", `no field "name"`} {
@@ -278,13 +279,14 @@ func (s *services) testProtobuf(t *testing.T) {
 	type message = protobuf.Message[*apipb.Mixin] // It is the third type in its file.
 	text := sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message Other { int32 n = 1; } message Mixin { string name = 1; }`}
 	s.topic(t, "mixins", s.record(t, "text", text, "\x02\x02\x0a\x01a"), s.record(t, "text", text, "\x00\x08\x01"))
-	must(t, writeAll(t, kafka.Sink(kafka.Brokers(s.Plain), "mixins", protobuf.Format[*apipb.Mixin](s.registry)), message{Value: &apipb.Mixin{Name: "b"}}))
+	testbed.Must(t, writeAll(t, kafka.Sink(kafka.Brokers(s.Plain), "mixins", protobuf.Format[*apipb.Mixin](s.registry)), message{Value: &apipb.Mixin{Name: "b"}}))
 	records, err := s.ReadCommitted(t.Context(), "mixins")
-	if must(t, err); len(records) != 3 || !bytes.HasSuffix(records[2].Value, []byte("\x02\x04\x0a\x01b")) {
+	testbed.Must(t, err)
+	if len(records) != 3 || !bytes.HasSuffix(records[2].Value, []byte("\x02\x04\x0a\x01b")) {
 		t.Fatalf("%d records, the last of which is %q", len(records), records[len(records)-1].Value)
 	}
 	df, got, rejected := reading(kafka.Source(kafka.Brokers(s.Plain), "mixins", protobuf.Format[*apipb.Mixin](s.registry), kafka.Bounded()))
-	must(t, jobtest.Start(t, df, nil, false).Wait())
+	testbed.Must(t, jobtest.Start(t, df, nil, false).Wait())
 	if m, bad := got.Values(), rejected.Values(); len(m) != 2 || m[0].Value.GetName()+m[1].Value.GetName() != "ab" || !strings.Contains(bad[0].Reason, `"Other"`) {
 		t.Errorf("got %v, and rejected %+v", m, bad)
 	}
