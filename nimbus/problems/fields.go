@@ -21,7 +21,9 @@ import (
 type FieldNotice struct {
 	Component, Text string
 	Time            time.Time
-	Kind            fieldstate.NoticeKind
+	// Restored is set if it names the stored state with which the bolt has crashed, and Large if it says that the fields approach a
+	// limit. Any other notice says what weakens the guarantee.
+	Restored, Large bool
 }
 
 func (l check) fieldNotices(t *Topology) {
@@ -30,13 +32,13 @@ func (l check) fieldNotices(t *Topology) {
 		p := monitor.Problem{Where: monitor.Where{Component: n.Component}, Since: n.Time.UnixMilli()}
 		why, advice, _ := strings.Cut(n.Text, ". ")
 		switch {
-		case n.Kind == fieldstate.Large:
+		case n.Large:
 			p.Kind = monitor.ProblemStateGrowing
 			p.Severity = monitor.Warning
 			p.What = fmt.Sprintf("the kept fields of %q grow towards a limit that ends the worker", n.Component)
 			p.Why = rootcause.Abridged(why, monitor.LongestWhy)
 			p.Advice = rootcause.Abridged(advice, monitor.LongestWhy)
-		case n.Kind == fieldstate.Inexact:
+		case !n.Restored:
 			p.Kind = monitor.ProblemStateInexact
 			p.Severity = monitor.Notice
 			p.What = fmt.Sprintf("kept state can be inexact after a restart, because of the component %q", n.Component)

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -31,9 +30,9 @@ func TestRestoredStateIsSuspectOnlyWhileItsWorkerKeepsRestarting(t *testing.T) {
 			Flow:    &monitor.Flow{Topology: monitor.Topology{ID: "t"}},
 			Workers: []problems.Worker{{Host: "h", Port: 1, Restarts: slices.Repeat([]time.Time{now}, c.restarts)}},
 			FieldNotices: []problems.FieldNotice{
-				{Component: "count", Text: "It is so. Do this.", Time: now.Add(-c.age), Kind: fieldstate.Inexact},
-				{Component: "count", Text: "task 0 has failed", Time: now.Add(-c.age), Kind: fieldstate.Restored},
-				{Component: "count", Text: "It grows. Do that.", Time: now.Add(-c.age), Kind: fieldstate.Large},
+				{Component: "count", Text: "It is so. Do this.", Time: now.Add(-c.age)},
+				{Component: "count", Text: "task 0 has failed", Time: now.Add(-c.age), Restored: true},
+				{Component: "count", Text: "It grows. Do that.", Time: now.Add(-c.age), Large: true},
 			},
 		}
 		var kinds []string

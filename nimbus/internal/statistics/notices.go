@@ -80,7 +80,8 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 			if is && !hasKind[notice.Kind] {
 				hasKind[notice.Kind] = true
 				notices = append(notices, problems.FieldNotice{
-					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0), Kind: notice.Kind,
+					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0),
+					Restored: notice.Kind == fieldstate.Restored, Large: notice.Kind == fieldstate.Large,
 				})
 			}
 		}
