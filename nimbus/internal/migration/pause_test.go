@@ -128,7 +128,9 @@ func TestALeaderEndsThePauseOfItsPredecessor(t *testing.T) {
 		return !cluster.HasSpoutPause(p.migrator.Model.ByID(wc.ID).Base), nil
 	})
 	cancel()
-	<-ended
+	if stopped := <-ended; stopped != nil {
+		t.Log("the migrator has stopped with:", stopped)
+	}
 	if err != nil {
 		t.Error(err)
 	}

@@ -55,8 +55,8 @@ func (rc *Controller) storedBolts(c *model.Code, running *model.Topology, known 
 }
 
 // successionOf describes the predecessors of c, which drops the states of some bolts.
-func (rc *Controller) successionOf(c *model.Code, known []statestore.StateComponent, dropped []string, replaces bool) succession {
-	s := succession{replaces: replaces}
+func (rc *Controller) successionOf(c *model.Code, known []statestore.StateComponent, dropped []string, renamed map[string]string, replaces bool) succession {
+	s := succession{replaces: replaces, renamed: renamed}
 	running := rc.Model.ByName(c.Conf.String(config.TopologyName, ""))
 	if replaces && running != nil && running.Readable() {
 		s.running = running.Code

@@ -179,9 +179,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 	if err := cmp.Or(checkBoltNames(c, rc.currentSnapshot().bolts), checkRoutings(c, rc.currentSnapshot(), drop, replaces), countErr); err != nil {
 		return err
 	}
-	predecessors := rc.successionOf(c, known, drop, replaces)
-	predecessors.renamed = renamed
-	notePositions(c, predecessors)
+	notePositions(c, rc.successionOf(c, known, drop, renamed, replaces))
 	if len(drop) > 0 {
 		slices.Sort(drop)
 		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +35,7 @@ type words struct {
 	t    *testing.T
 	site *gustcluster.Site
 	// ctx ends with the current step.
-	ctx context.Context //nolint:containedctx // a test's fixture
+	ctx context.Context
 }
 
 func startBroker(t *testing.T) *kafkatest.Broker {
@@ -166,7 +167,7 @@ func (w *words) restartSupervisors() {
 // rebalance waits until the topology has another number of workers.
 func (w *words) rebalance(workers int) {
 	w.t.Helper()
-	w.gust("storm", "rebalance", w.Name, "-w", "5", "-n", fmt.Sprint(workers))
+	w.gust("storm", "rebalance", w.Name, "-w", "5", "-n", strconv.Itoa(workers))
 	w.await("the rebalance", func() bool { return len(w.workers()) == workers })
 }
 
