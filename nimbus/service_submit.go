@@ -178,14 +178,13 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := n.multisite.CheckOwner(home, sub.owner); err != nil {
 		return nil, err
 	}
-	if home == n.cfg.Site.Name { // A site part keeps the decision of its home, which knows of the states in the other sites.
+	// Only the home knows whether this is an update, and which states the other sites have. A site part keeps the home's decisions.
+	if home == n.cfg.Site.Name {
 		delete(c.Conf, config.GustKafkaPositionContinued)
+		markReplacement(c.Conf, sub.replaces)
 	}
 	if err := n.replication.CheckTaskCounts(ctx, c, sub.replaces); err != nil {
 		return nil, err
-	}
-	if home == n.cfg.Site.Name { // A site part keeps the mark of its home, because a new region replaces nothing.
-		markReplacement(c.Conf, sub.replaces)
 	}
 	t = &model.Topology{ID: sub.id}
 	t.Base = &storm.StormBase{
