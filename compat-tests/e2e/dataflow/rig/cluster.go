@@ -261,7 +261,7 @@ func (c *Cluster) States() *statestore.Store {
 	return statestore.New(session)
 }
 
-// AwaitReplicas waits until every state is on two running supervisors, so that any one machine may be lost.
+// AwaitReplicas waits until every shard of every state is on two running supervisors, so that any one machine may be lost.
 func (c *Cluster) AwaitReplicas() {
 	c.t.Helper()
 	states, running := c.States(), map[replica.Peer]bool{}
@@ -272,14 +272,24 @@ func (c *Cluster) AwaitReplicas() {
 			running[replica.Peer(id)] = true
 		}
 	}
-	c.Await("a replica of each state", func() bool {
+	c.Await("a replica of each shard", func() bool {
 		records, _, err := states.Records(c.t.Context())
 		c.Must(err)
-		return !slices.ContainsFunc(records, func(r statestore.Record) bool {
-			hosts := slices.Concat(r.Config.Copies...)
-			return !r.Config.Opened || !running[r.Config.Owner] || !slices.ContainsFunc(hosts, func(p replica.Peer) bool { return running[p] })
-		})
+		return !slices.ContainsFunc(records, func(r statestore.Record) bool { return !isReplicated(r.Config, running) })
 	})
+}
+
+// isReplicated reports whether a state's primary runs, and each of its shards has a complete replica on a running supervisor.
+func isReplicated(config replica.Config, running map[replica.Peer]bool) bool {
+	if !config.Opened || !running[config.Owner] {
+		return false
+	}
+	for _, hosts := range config.Copies {
+		if !slices.ContainsFunc(hosts, func(p replica.Peer) bool { return running[p] }) {
+			return false
+		}
+	}
+	return len(config.Copies) > 0
 }
 
 // Memory returns the directory of a supervisor's shared memory.
