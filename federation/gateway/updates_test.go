@@ -30,11 +30,6 @@ func startForUpdates(t *testing.T) (eu, us *site, machine *nimbustest.Supervisor
 		testbed.Must(t, err)
 		conf[config.GustGatewayPorts] = []any{int64(ports[0]), int64(ports[0] + 3)}
 	})
-	// Until the home has heard a member's terms, it takes the member for an older release, and an update does not wait for it.
-	nimbustest.Until(t, "the home to report the terms of us", func() bool {
-		report, _ := eu.gateway.siteStore.Report(t.Context()) // The wait ends with the test if this keeps failing.
-		return report.Terms["us"].Protocol >= multisite.RegionsProtocol
-	})
 	return eu, us, eu.SupervisorOn(t, "e", nimbustest.Host, map[string]string{"gust.version": "test"}, 6700)
 }
 

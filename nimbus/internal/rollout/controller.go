@@ -134,6 +134,7 @@ type Leader interface {
 type MultiSite interface {
 	Allocate(t *model.Topology) error
 	Announce(ctx context.Context, id string, next *model.Topology) error
+	CheckReleases(ctx context.Context, t *model.Topology) error
 	EndConversion(ctx context.Context, id string) error
 	Exclusive(do func() error) error
 	Order(ctx context.Context, t *model.Topology, do func() error, note func(*multisite.Order)) error

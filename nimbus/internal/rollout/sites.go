@@ -101,9 +101,8 @@ func membersIn(report *sitestore.Report, s *model.MultiSite, next multisite.Plac
 // checkMembers is membersOf for step 1. It warns of the sites that the update leaves behind.
 func (c *Controller) checkMembers(ctx context.Context, p *proposal) (members, error) {
 	m, err := c.membersOf(ctx, p.running, p.next)
-	if len(m.older) > 0 && len(p.next.MultiSite.Plan.Placement.Regions) > 0 { // It may stay a member, to deliver its buffers.
-		return m, fmt.Errorf("site %s runs gust 0.5.0 or older, and could not deliver its buffered tuples to a version with %s; "+
-			"upgrade it, or remove it with an update of its own first", m.older[0], config.GustTopologyRegional)
+	if err := m.checkOlder(p.next.MultiSite.Plan.Placement); err != nil {
+		return m, err
 	}
 	for _, site := range m.lost {
 		if len(p.running.MultiSite.Plan.ComponentsOf(site)) > 0 {
@@ -111,6 +110,15 @@ func (c *Controller) checkMembers(ctx context.Context, p *proposal) (members, er
 		}
 	}
 	return m, err
+}
+
+// checkOlder refuses regional components while a member runs an older release. That site may stay a member, to deliver its buffers.
+func (m members) checkOlder(next multisite.Placement) error {
+	if len(m.older) == 0 || len(next.Regions) == 0 {
+		return nil
+	}
+	return fmt.Errorf("site %s runs gust 0.5.0 or older, and could not deliver its buffered tuples to a version with %s; "+
+		"upgrade it, or remove it with an update of its own first", m.older[0], config.GustTopologyRegional)
 }
 
 func lostWarning(site string, p *proposal) string {

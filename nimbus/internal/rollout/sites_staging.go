@@ -5,9 +5,11 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
@@ -32,6 +34,9 @@ func (d *driver) awaitStaging(ctx context.Context, t *model.Topology, v *model.V
 	if err != nil {
 		return err.Error(), nil //nolint:nilerr // it is repeated
 	}
+	if waiting, err = d.awaitReleases(ctx, t, &report); waiting != "" || err != nil {
+		return waiting, err
+	}
 	fetching, refusal := stagingIn(&report, d.next.MultiSite)
 	if d.lasted("refused", refusal != "") >= refusalFor {
 		return "", errors.New(refusal)
@@ -42,8 +47,42 @@ func (d *driver) awaitStaging(ctx context.Context, t *model.Topology, v *model.V
 	return "", nil
 }
 
+// awaitReleases waits until the releases of the reachable members of both versions are known. It then repeats the checks of step 1, which
+// let an unknown release pass. After the limit, it gives up only for a site with tasks of the next version.
+func (d *driver) awaitReleases(ctx context.Context, t *model.Topology, report *sitestore.Report) (waiting string, _ error) {
+	next := d.next.MultiSite.Plan.Placement
+	unknown := unknownReleases(report, slices.Concat(t.MultiSite.Plan.Placement.Members, next.Members))
+	waited := d.lasted("unknown releases", len(unknown) > 0)
+	if len(unknown) > 0 && waited <= silenceFor {
+		return "site " + unknown[0] + " has not reported its release yet", nil
+	}
+	if i := slices.IndexFunc(unknown, next.Runs); i >= 0 {
+		return "", fmt.Errorf("site %s is connected, but has not reported its release within %v; "+
+			"check that it has accepted this site and lets it run topologies", unknown[i], silenceFor)
+	}
+	m, _ := membersIn(report, t.MultiSite, next) // The switch deals with an unreachable site.
+	return "", cmp.Or(m.checkOlder(next), d.MultiSite.CheckReleases(ctx, d.next))
+}
+
+// unknownReleases returns the reachable sites whose terms do not show their release. Terms are empty from the start of a link until the
+// site's first view arrives. A site of an older release reports no protocol, but it grants run if it can be a member.
+func unknownReleases(report *sitestore.Report, names []string) (unknown []string) {
+	if report.Stale {
+		return nil
+	}
+	for _, site := range names {
+		terms, heard := report.Terms[site]
+		known := terms.Run || terms.Protocol > 0
+		if heard && !known {
+			unknown = append(unknown, site)
+		}
+	}
+	return unknown
+}
+
 // stagingIn returns the sites that are yet to stage a version, and the refusal of one that would run tasks. Nothing waits for a site that
 // is unreachable, which the switch deals with, or for one of an older release, which fetches the files after the switch.
+// awaitReleases has dealt with the sites whose release is unknown.
 func stagingIn(report *sitestore.Report, next *model.MultiSite) (fetching []string, refusal string) {
 	status := map[string]multisite.Staging{}
 	for _, s := range report.Staging {
