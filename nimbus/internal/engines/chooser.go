@@ -65,7 +65,7 @@ func (ch *Chooser) choose(s *model.Submission, withDefaults func(*model.Code) *m
 	if err != nil {
 		return apierr.AsInvalid(err)
 	}
-	s.State.SetCode(c)
+	s.State.SetCode(withBacklogWarning(c, s.State.MultiSite))
 	if keys := c.Unsupported(); len(keys) > 0 {
 		ch.Log.Warn("keys have no effect on the components that run on Go workers", zap.String("topology_id", s.ID), zap.Strings("keys", keys))
 	}
