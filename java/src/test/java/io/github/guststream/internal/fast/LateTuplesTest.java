@@ -14,14 +14,20 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executor;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.storm.Config;
 import org.apache.storm.generated.GlobalStreamId;
 import org.apache.storm.generated.Grouping;
+import org.apache.storm.state.InMemoryKeyValueStateProvider;
+import org.apache.storm.state.State;
+import org.apache.storm.state.StateProvider;
 import org.apache.storm.task.IOutputCollector;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.task.TopologyContext;
+import org.apache.storm.topology.PersistentWindowedBoltExecutor;
+import org.apache.storm.topology.StatefulBoltExecutor;
 import org.apache.storm.topology.WindowedBoltExecutor;
-import org.apache.storm.topology.base.BaseWindowedBolt;
+import org.apache.storm.topology.base.BaseStatefulWindowedBolt;
 import org.apache.storm.topology.base.BaseWindowedBolt.Duration;
 import org.apache.storm.tuple.Tuple;
 import org.apache.storm.windowing.TupleWindow;
@@ -29,16 +35,34 @@ import org.junit.jupiter.api.Test;
 
 class LateTuplesTest {
     private static final GlobalStreamId STREAM = new GlobalStreamId("spout", "default");
+    private static final String STATES = "test.states";
+
+    /** Opens the states of the provider in the conf, so that they outlast a window. */
+    public static final class SharedStates implements StateProvider {
+        @Override
+        public State newState(String namespace, Map<String, Object> conf, TopologyContext context) {
+            return ((StateProvider) conf.get(STATES)).newState(namespace, conf, context);
+        }
+    }
 
     /** Storm's own window of 10 s with a lag of 5 s, whose watermarks the test produces. */
     private static final class Window {
         final List<Long> seen = new ArrayList<>();
         final LateTuples late = new LateTuples();
         private final WindowedBoltExecutor executor;
+        private final PersistentWindowedBoltExecutor<State> persistent;
         private final Runnable watermark;
 
         Window(Executor afterHold) throws ReflectiveOperationException {
-            BaseWindowedBolt bolt = new BaseWindowedBolt() {
+            this(afterHold, null);
+        }
+
+        /** @param states the states of a persistent window, or null for a plain one */
+        Window(Executor afterHold, StateProvider states) throws ReflectiveOperationException {
+            BaseStatefulWindowedBolt<State> bolt = new BaseStatefulWindowedBolt<State>() {
+                @Override
+                public void initState(State state) {}
+
                 @Override
                 public void execute(TupleWindow window) {
                     window.get().forEach(tuple -> seen.add(tuple.getLong(0)));
@@ -48,6 +72,9 @@ class LateTuplesTest {
             bolt.withTimestampExtractor(tuple -> tuple.getLong(0));
             Map<String, Object> conf = new HashMap<>(bolt.getComponentConfiguration());
             conf.put(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS, 60);
+            conf.put(Config.TOPOLOGY_STATE_CHECKPOINT_INTERVAL, 1000);
+            conf.put(Config.TOPOLOGY_STATE_PROVIDER, SharedStates.class.getName());
+            conf.put(STATES, states);
             TopologyContext context = new TopologyContext(null, conf, Map.of(), null, null, null, null, null, null, 1,
                     null, null, null, null, null, null, null, null) {
                 @Override
@@ -55,12 +82,18 @@ class LateTuplesTest {
                     return Map.of(STREAM, new Grouping());
                 }
             };
-            executor = new WindowedBoltExecutor(bolt);
+            persistent = states == null ? null : new PersistentWindowedBoltExecutor<State>(bolt);
+            executor = persistent == null ? new WindowedBoltExecutor(bolt) : persistent;
             executor.prepare(conf, context, new OutputCollector(answering(IOutputCollector.class, Map.of())));
             Field generator = WindowedBoltExecutor.class.getDeclaredField("waterMarkEventGenerator");
             generator.setAccessible(true);
             watermark = (Runnable) generator.get(executor);
-            late.watch(executor, conf, context, afterHold);
+            if (persistent == null) {
+                late.watch(executor, conf, context, afterHold);
+            } else {
+                late.watch(new StatefulBoltExecutor<State>(persistent), conf, context, afterHold);
+                persistent.initState(null);
+            }
         }
 
         void add(long timestamp) {
@@ -79,11 +112,11 @@ class LateTuplesTest {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> answers.get(method.getName())));
     }
 
-    /** Adds a minute of records, as a spout reads them from three partitions. */
-    private static void addBacklog(Window window) {
+    /** Adds the minute of records after a given second, as a spout reads them from three partitions. */
+    private static void addBacklog(Window window, long afterSecond) {
         for (int partition = 1; partition <= 3; partition++) {
             for (long second = partition; second <= 60; second += 3) {
-                window.add(second * 1000);
+                window.add((afterSecond + second) * 1000);
             }
             window.watermark.run();
         }
@@ -93,7 +126,7 @@ class LateTuplesTest {
     void anUpdatedWindowTakesItsBacklogInAnyOrder() throws Exception {
         List<Runnable> timer = new ArrayList<>();
         Window window = new Window(timer::add);
-        addBacklog(window);
+        addBacklog(window, 0);
         assertEquals(List.of(), window.seen);
         timer.forEach(Runnable::run);
         window.watermark.run();
@@ -103,10 +136,34 @@ class LateTuplesTest {
         assertEquals("", window.late.json(0));
     }
 
+    /** Returns the timestamps that a persistent window sees before and after a restart, behind which it gets a backlog. */
+    private static List<Long> seenOverARestart(boolean isUpdate) throws ReflectiveOperationException {
+        StateProvider states = new InMemoryKeyValueStateProvider();
+        Window old = new Window(null, states);
+        LongStream.rangeClosed(1, 25).forEach(second -> old.add(second * 1000));
+        old.watermark.run();
+        old.persistent.prePrepare(1);
+        old.persistent.preCommit(1);
+        old.executor.cleanup();
+
+        List<Runnable> timer = new ArrayList<>();
+        Window next = new Window(isUpdate ? timer::add : null, states);
+        addBacklog(next, 25);
+        timer.forEach(Runnable::run);
+        next.finish();
+        return Stream.concat(old.seen.stream(), next.seen.stream()).sorted().toList();
+    }
+
+    @Test
+    void anUpdatedPersistentWindowTakesItsBacklogInAnyOrder() throws Exception {
+        assertEquals(LongStream.rangeClosed(1, 85).map(second -> second * 1000).boxed().toList(), seenOverARestart(true));
+        assertTrue(seenOverARestart(false).size() < 85, "Storm alone drops a part of this backlog");
+    }
+
     @Test
     void withoutAnUpdateStormDropsAPartOfTheBacklog() throws Exception {
         Window window = new Window(null);
-        addBacklog(window);
+        addBacklog(window, 0);
         window.finish();
         assertTrue(window.seen.size() < 30, window.seen.toString());
     }
