@@ -78,7 +78,8 @@ type Inputs struct {
 	Shell func(component string) bool
 }
 
-// Fill puts the slots and the rates of the last reading into a Graph whose components have their sizes.
+// Fill puts the slots and the rates of the last reading into a Graph whose components have their sizes, and whose edges say whether
+// they cross sites.
 func (m *Meter) Fill(f *monitor.Flow, snapshot Inputs) {
 	components, edges := map[string]*monitor.Component{}, map[[3]string]*monitor.Edge{}
 	strains, tracked := map[string]*strain{}, map[string]bool{}
@@ -233,9 +234,9 @@ func round(x float64) float64 {
 
 func finishEdge(e *monitor.Edge, from, to *monitor.Component, snapshot Inputs) {
 	e.Rate, e.Failed, e.Silent = round(e.Rate), round(e.Failed), to.Unknown.Emitted
-	e.CrossesSites = len(from.Sites) > 0 && len(to.Sites) > 0 && (len(from.Sites) > 1 || !slices.Equal(from.Sites, to.Sites))
 	blocked := slices.Contains(from.Sites, snapshot.Site) && slices.ContainsFunc(to.Sites, func(site string) bool { return snapshot.Blocked[site] })
-	e.BackPressure = to.BackPressure || blocked
+	heldAtBorder := e.CrossesSites && blocked
+	e.BackPressure = to.BackPressure || heldAtBorder
 }
 
 func (m *Meter) fillSlots(f *monitor.Flow, site string) {

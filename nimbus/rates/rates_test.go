@@ -48,6 +48,7 @@ func read(m *rates.Meter, snapshot rates.Inputs, executors ...stats.Executor) mo
 	for i := range f.Components {
 		f.Components[i].Tasks = f.Components[i].Executors
 	}
+	f.Edges[1].CrossesSites = snapshot.Site != "" // In several sites, the border lies between spout and split.
 	if snapshot.Limits == nil {
 		snapshot.Limits = func(string) rates.Limits { return rates.Limits{} }
 	}
@@ -111,6 +112,19 @@ func TestFlowOverSites(t *testing.T) {
 		{From: "spout", To: "split", Stream: "default", Grouping: "shuffle", Rate: 400, BackPressure: true, CrossesSites: true},
 	}, f.Edges); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestABlockedBorderHoldsUpNoEdgeWithinRegions(t *testing.T) {
+	t.Parallel()
+	worker := func(site string, port int32) stats.Worker {
+		return stats.Worker{Site: site, Port: port, Time: 100, Uptime: 10}
+	}
+	f := read(&rates.Meter{}, rates.Inputs{Now: time.Unix(100, 0), Site: "eu", Blocked: map[string]bool{"us": true}},
+		told(t, "split", worker("", 1), 10, 1), told(t, "split", worker("us", 2), 10, 1),
+		told(t, "count", worker("", 3), 10, 1), told(t, "count", worker("us", 4), 10, 1))
+	if e := f.Edges[0]; e.CrossesSites || e.BackPressure {
+		t.Errorf("got %+v", e)
 	}
 }
 

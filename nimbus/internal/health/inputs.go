@@ -359,6 +359,9 @@ func (hm *Monitor) graphOf(t *model.Topology) *monitor.Flow {
 			c.Executors, c.Tasks = int(sizes[c.ID].Executors), int(sizes[c.ID].Tasks)
 		}
 	}
+	if t.MultiSite != nil {
+		markPlacement(&f, t.MultiSite.Plan)
+	}
 	return &f
 }
 

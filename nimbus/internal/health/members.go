@@ -42,6 +42,15 @@ func addMembers(snapshot *problems.Topology, t *model.Topology, k *tracked, part
 	snapshot.Flow.Borders = borderStreams(k.crossing.hops, parts, now)
 }
 
+// markPlacement marks the edges whose tuples can leave their site.
+func markPlacement(f *monitor.Flow, plan multisite.Plan) {
+	for i := range f.Edges {
+		e := &f.Edges[i]
+		hops := plan.Hops([]multisite.Input{{From: e.From, Stream: e.Stream, To: e.To, Grouping: e.Grouping}})
+		e.CrossesSites = slices.ContainsFunc(hops, multisite.Hop.Crosses)
+	}
+}
+
 // crossing holds what follows from one placement and one description of the code.
 type crossing struct {
 	routes    string
