@@ -62,6 +62,9 @@ func (d *driver) observe(ctx context.Context, t *model.Topology, x *model.Versio
 	}
 	e.death = d.trial.death
 	e.emitted = d.trial.emitted
+	if t.MultiSite != nil && !e.emitted {
+		e.seenElsewhere = d.anySiteHasTuples(ctx, t)
+	}
 	e.completed = !d.trial.completedAt.IsZero()
 	e.up = d.lasted("up", e.isUp() && !e.awaitsInput(l))
 	e.completedWhileUp = e.up > 0 && d.Now().Sub(d.trial.completedAt) < e.up

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -37,6 +38,16 @@ func (c *Controller) membersTrouble(ctx context.Context, t *model.Topology) (fou
 		}
 	}
 	return found, true
+}
+
+// anySiteHasTuples reports whether the statistics of any site show a tuple. The home may run no spout, and its windows may still wait for
+// their input.
+func (c *Controller) anySiteHasTuples(ctx context.Context, t *model.Topology) bool {
+	all, err := c.Statistics.AllSites(ctx, t)
+	if err != nil {
+		return false // The answer only words the verdict, which must not wait for it.
+	}
+	return spoutTotals(t, all.Topology, stats.AllTime).Emitted > 0 || countCompletions(t, all.Topology, false) > 0
 }
 
 // needsWatch reports whether t, which may be nil, is a site part that is being converted or judged.

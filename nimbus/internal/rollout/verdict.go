@@ -46,6 +46,8 @@ type evidence struct {
 	idleSuccessor string
 	// emitted and completed are true once a tuple has been emitted or completed. completedWhileUp is the latter for the time of up.
 	emitted, completed, completedWhileUp bool
+	// seenElsewhere is true if another site reports tuples. The other fields on tuples cover only this site.
+	seenElsewhere bool
 	// emitsExpected and acksExpected say what the previous version did, as far as this one can do it too.
 	emitsExpected, acksExpected bool
 	// inactive is true if its spouts are deactivated, and lastResort if no rollback would follow its failure.
@@ -111,6 +113,7 @@ func decide(e *evidence, l limits) verdict {
 		return verdict{status: update.Running, why: "it is inactive, so a fault in its components may show only when it is activated"}
 	case stuck:
 		return verdict{status: update.Running, why: "none of its tuples has been acked or has failed, although the previous version had acks"}
+	case e.seenElsewhere:
 	case !e.emitted && e.unreported:
 		return verdict{status: update.Running, why: "no tuple was seen, and its workers do not report whether their components have started"}
 	case !e.emitted:

@@ -30,6 +30,7 @@ func TestVerdict(t *testing.T) {
 		"WorksButIsYoung":      {evidence{age: 12 * s, up: 9 * s, emitted: true, completed: true}, update.Starting, "must stay healthy"},
 		"DoesNotTrackTuples":   {evidence{age: 12 * s, up: 10 * s, emitted: true}, update.Running, ""},
 		"Idle":                 {evidence{age: 12 * s, up: 10 * s}, update.Running, "no tuple was seen"},
+		"WorksInOtherSites":    {evidence{age: 12 * s, up: 10 * s, seenElsewhere: true}, update.Running, ""},
 		"IdleAndSilent":        {evidence{age: 12 * s, up: 10 * s, unreported: true}, update.Running, "do not report"},
 		"InputIsLate":          {evidence{age: 29 * s, emitsExpected: true}, update.Starting, "not reported a tuple"},
 		"InputHasDriedUp":      {evidence{age: 40 * s, up: 10 * s, emitsExpected: true}, update.Running, "no tuple was seen"},
