@@ -79,8 +79,10 @@ type Component struct {
 	// Silent is the number of executors that the rates leave out, because they have no current statistics.
 	Silent int `json:"silent"`
 	// Sites are where it runs, if the topology spans sites.
-	Sites    []string `json:"sites,omitempty"`
-	Executed float64  `json:"executed"`
+	Sites []string `json:"sites,omitempty"`
+	// Regional means that each of its sites runs all of its tasks.
+	Regional bool    `json:"regional,omitempty"`
+	Executed float64 `json:"executed"`
 	Rates
 	// Work is the sum of the capacities of a bolt's executors, or its busy seconds per second. Only Nimbus has it.
 	Work float64 `json:"-"`

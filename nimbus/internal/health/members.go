@@ -42,8 +42,11 @@ func addMembers(snapshot *problems.Topology, t *model.Topology, k *tracked, part
 	snapshot.Flow.Borders = borderStreams(k.crossing.hops, parts, now)
 }
 
-// markPlacement marks the edges whose tuples can leave their site.
+// markPlacement marks the regional components, and the edges whose tuples can leave their site.
 func markPlacement(f *monitor.Flow, plan multisite.Plan) {
+	for i := range f.Components {
+		f.Components[i].Regional = plan.Placement.IsRegional(f.Components[i].ID)
+	}
 	for i := range f.Edges {
 		e := &f.Edges[i]
 		hops := plan.Hops([]multisite.Input{{From: e.From, Stream: e.Stream, To: e.To, Grouping: e.Grouping}})

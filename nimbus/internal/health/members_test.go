@@ -38,3 +38,14 @@ func TestOnlyEdgesThatLeaveASiteCrossSites(t *testing.T) {
 		}
 	}
 }
+
+func TestRegionalComponentsAreMarked(t *testing.T) {
+	t.Parallel()
+	for id, want := range map[string]bool{"parse": true, "divided": false, "count": false} {
+		f := monitor.Flow{Components: []monitor.Component{{ID: id}}}
+		markPlacement(&f, twoRegions())
+		if got := f.Components[0].Regional; got != want {
+			t.Errorf("%s: got %t", id, got)
+		}
+	}
+}

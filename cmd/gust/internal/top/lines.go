@@ -93,6 +93,9 @@ func componentTable(all []monitor.Component) []string {
 		if len(c.Sites) > 0 {
 			notes = append(notes, "in "+strings.Join(c.Sites, ", "))
 		}
+		if c.Regional {
+			notes = append(notes, "regional")
+		}
 		if c.BackPressure {
 			notes = append(notes, "full")
 		}

@@ -24,3 +24,13 @@ func TestUnknownFiguresAreNotZero(t *testing.T) {
 		}
 	}
 }
+
+func TestRegionalComponentsAreMarked(t *testing.T) {
+	t.Parallel()
+	for regional, want := range map[bool]string{true: "in eu, us; regional", false: "in eu, us"} {
+		table := componentTable([]monitor.Component{{ID: "parse", Sites: []string{"eu", "us"}, Regional: regional}})
+		if got := strings.TrimSpace(strings.Join(table, "\n")); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want the note %q", got, want)
+		}
+	}
+}
