@@ -164,6 +164,8 @@ func Shipped(stored, site config.Conf) config.Conf {
 		case key == config.GustStateStandbySubmitted, under(key, config.GustTopologySiteConf):
 		case key == config.GustStateStandby && stored.Bool(config.GustStateStandbySubmitted, false):
 			shipped[key] = value
+		case key == config.GustWorkerJavaFast && stored.Bool(key, false): // Only the home turns the fast path on by default.
+			shipped[key] = value
 		case isOwn && config.IsSecret(key): // a secret key of the site's conf stays in the site, even if its value has changed since the submit
 		case isOwn && reflect.DeepEqual(own, value) &&
 			(!under(key, "topology.", "gust.topology.", config.GustShed) ||

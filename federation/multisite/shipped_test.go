@@ -36,3 +36,11 @@ func TestTheHomesOwnNoneStaysAtHome(t *testing.T) {
 		t.Errorf("the members get %v", shipped)
 	}
 }
+
+func TestTheFastPathReachesTheMembersIfTheHomesConfHasItOn(t *testing.T) {
+	t.Parallel()
+	home := config.Conf{config.GustWorkerJavaFast: true}
+	if shipped := Shipped(config.Merge(home, nil), home); !shipped.Bool(config.GustWorkerJavaFast, false) {
+		t.Errorf("the members get %v", shipped)
+	}
+}
