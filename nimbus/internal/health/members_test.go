@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Tests of what a topology's graph says about its placement.
+// Tests of what a topology's graph says about its placement and its borders.
 
 package health
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -47,5 +49,22 @@ func TestRegionalComponentsAreMarked(t *testing.T) {
 		if got := f.Components[0].Regional; got != want {
 			t.Errorf("%s: got %t", id, got)
 		}
+	}
+}
+
+func TestEachStreamThatLeavesASiteHasItsFigures(t *testing.T) {
+	t.Parallel()
+	hops := twoRegions().Hops([]multisite.Input{{From: "parse", Stream: "default", To: "count", Grouping: "fields"}})
+	flow := multisite.StreamFlow{From: "parse", Stream: "default", To: "count", Site: "hq", Tuples: 7, Bytes: 700, Oldest: 6000}
+	parts := []multisite.Part{
+		{Site: "eu", Condition: multisite.Condition{Measured: true, Streams: []multisite.StreamFlow{flow}}},
+		{Site: "us", Stale: true},
+	}
+	want := []monitor.BorderStream{
+		{FromSite: "eu", ToSite: "hq", From: "parse", Stream: "default", To: "count", Tuples: 7, Bytes: 700, OldestMillis: 4000},
+		{FromSite: "us", ToSite: "hq", From: "parse", Stream: "default", To: "count", Unknown: true},
+	}
+	if got := borderStreams(hops, parts, time.UnixMilli(10_000)); !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
