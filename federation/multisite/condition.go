@@ -88,7 +88,9 @@ func limited[T any](list []T, entries int, texts func(*T) []*string) []T {
 	room := 32 << 10
 	for i := range list {
 		for _, text := range texts(&list[i]) {
-			*text = fmt.Sprintf("%.*s", maxCharacters, *text)
+			if len(*text) > maxCharacters {
+				*text = fmt.Sprintf("%.*s", maxCharacters, *text)
+			}
 			room -= len(*text)
 		}
 		if room < 0 {

@@ -55,6 +55,8 @@ func startSite(t *testing.T, wan *netns.WAN, name string, has equipment) *site {
 	}
 	s.Cluster = rig.Start(t, rig.Options{Supervisors: []string{supervisor}, Power: has.power, More: more, Adjust: func(o *gustcluster.Options) {
 		o.Dir = dir
+		// Over a hundred processes share the machine. Each would otherwise wake a second thread to look for work at every event.
+		o.Env = append(o.Env, "GOMAXPROCS=1")
 		o.Center = wan.Hosts[name]
 		o.Supervisors[supervisor] = o.Center
 		o.Under = map[string][]string{}

@@ -32,7 +32,12 @@ const (
 	askFile    = "ask"
 )
 
-const emitInterval = 250 * time.Millisecond
+const (
+	emitInterval = 250 * time.Millisecond
+	// idlePause is how long the spout sleeps when it has nothing. A worker asks an idle spout every millisecond, which would take a
+	// quarter of a small machine in a test with dozens of workers.
+	idlePause = 50 * time.Millisecond
+)
 
 // Topology returns a topology with that many tasks of its spout and of its bolt. Each spout task sends to all bolt tasks.
 func Topology(dir string, tasks int) *component.Topology {
@@ -63,7 +68,8 @@ func (s *ids) Next(out *component.SpoutOutput) error {
 		s.failed = s.failed[1:]
 		return out.Emit(id, id)
 	}
-	if time.Now().Before(s.due) {
+	if wait := time.Until(s.due); wait > 0 {
+		time.Sleep(min(wait, idlePause))
 		return nil
 	}
 	s.due = time.Now().Add(emitInterval)
