@@ -120,7 +120,14 @@ func TestFaults(t *testing.T) {
 	c.submit("counts", final, perCommit)
 
 	small := start(t, []string{"gust.state.memory.max.mb: 3"}, "one")
-	small.refused("of memory, but no supervisor", "import", "counts", dir)
+	// Until the supervisor has reported its room, it refuses the data itself.
+	small.AwaitEvery(time.Second, "Nimbus to refuse the import before it begins", func() bool {
+		out, err := small.command("import", "counts", dir).CombinedOutput()
+		if err == nil {
+			t.Fatalf("an import beyond the memory limit has succeeded:\n%s", out)
+		}
+		return strings.Contains(string(out), "of memory, but no supervisor")
+	})
 	small.refused("has no keyed state", "export", "counts", t.TempDir())
 	small.run(nil, "import", "sample", "../../../internal/state/backup/testdata/version1")
 }
