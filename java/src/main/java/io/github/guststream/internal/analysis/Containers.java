@@ -29,6 +29,8 @@ final class Containers {
             + "|(contains|remove|retain|floor|ceiling|higher|lower|head|tail|sub).*|.*[iI]ndexOf|binarySearch");
     private static final Pattern VIEWS = Pattern.compile("values|keys|elements|entries|reversed|row|column|.*[iI]terator|(key|entry|element|cell)Set"
             + "|(sub|head|tail|descending|navigable|as)[A-Z].*");
+    private static final Pattern SCANS = Pattern.compile("(spl)?iterator|stream|parallelStream|forEach|removeIf|replaceAll|retainAll|toArray|containsValue"
+            + "|keys|elements|clone");
     private static final Pattern WRAPPERS = Pattern.compile("(unmodifiable|synchronized|checked).*|newSetFromMap|asList|asLifoQueue|enumeration|wrap");
 
     private final Heap heap;
@@ -74,6 +76,7 @@ final class Containers {
         Member method = call.method();
         if (receiver != null) {
             heap.containerCalls.computeIfAbsent(receiver, unused -> new LinkedHashSet<>(2)).add(method);
+            receiver.scanned |= call.phase() == Phase.EXECUTE && SCANS.matcher(method.name()).matches();
         }
         if (receiver == null) {
             callStatic(call);
@@ -164,6 +167,7 @@ final class Containers {
                 continue;
             } else if (type.startsWith("[") || classes.is(type, "java/lang/Iterable") || classes.is(type, MAP) || type.startsWith("java/util/")) {
                 argument.each(other -> {
+                    other.scanned |= call.phase() == Phase.EXECUTE;
                     other.keys().flowTo(container.keys());
                     other.elements().flowTo(produced);
                     if (callbacks.iteratesItself(other)) {

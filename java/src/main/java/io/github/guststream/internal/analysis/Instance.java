@@ -35,6 +35,8 @@ final class Instance {
     /** Whether its methods have been followed as those of a callback. */
     boolean calledBack;
     boolean usedByThread;
+    /** Whether {@code execute} goes through its elements. */
+    boolean scanned;
     /** Whether it is known to be created after {@code prepare}. */
     boolean createdLater;
     /** Whether code other than its constructor changes it after {@code prepare}. */

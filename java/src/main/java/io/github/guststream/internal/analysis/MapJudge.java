@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 
 /** Decides how a map or a set that can be replaced is kept, and what of it leaves the heap. */
 final class MapJudge {
+    private static final String SCANNED = "; execute scans it, so it stays on the heap while there is room";
     private static final String OPEN = "; the worker decides by their classes which entries leave the heap";
 
     private final Heap heap;
@@ -128,8 +129,16 @@ final class MapJudge {
                 .findFirst().map(type -> "one holds " + PlainData.describe(type.replace('/', '.'))).orElse(null);
     }
 
-    /** Says what stays on the heap because of the keys, or what only the worker can know. */
     private String remark() {
+        return (isScanned() ? SCANNED : "") + remarkOnEntries();
+    }
+
+    private boolean isScanned() {
+        return Stream.concat(node.objects.stream(), escapes.viewsOf(node.objects)).anyMatch(object -> object.scanned);
+    }
+
+    /** Says what stays on the heap because of the keys, or what only the worker can know. */
+    private String remarkOnEntries() {
         boolean numbered = typesOf(keys, field.mentionedTypes().stream().skip(1).limit(1)).anyMatch(this::isNeverFoundByBytes);
         if (numbered || keys.stream().anyMatch(key -> key.changedLater)) {
             return "; entries stay on the heap: " + Finding.NUMBERED_KEYS;
@@ -182,6 +191,7 @@ final class MapJudge {
                 .andIf(escapes.isWatched(node), Traits.Flag.SIZE_WATCHED)
                 .andIf(isNewlyByKey(), Traits.Flag.NEWLY_BY_KEY)
                 .andIf(callsKeySet(), Traits.Flag.KEY_SET)
+                .andIf(isScanned(), Traits.Flag.SCANNED)
                 .andIf(isCompared(), Traits.Flag.COMPARED)
                 .andIf(escapes.viewsOf(values).anyMatch(this::hidesItsBase), Traits.Flag.HELD_UNSEEN)
                 .andIf(keys.stream().anyMatch(this::mayChange), Traits.Flag.CHANGING_KEYS);

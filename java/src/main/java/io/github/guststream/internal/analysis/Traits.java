@@ -35,6 +35,8 @@ public record Traits(Set<Flag> flags, List<String> sources, List<String> changin
         HELD_UNSEEN,
         /** A key may change after it has been put. */
         CHANGING_KEYS,
+        /** The method {@code execute} goes through the entries. */
+        SCANNED,
         /** Releases up to 0.5.0 have advised the bolt's fields, although keeping them may fail because of this field. */
         UNADVISED,
         /** Releases up to 0.5.0 have not selected the field. */

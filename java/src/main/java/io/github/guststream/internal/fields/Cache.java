@@ -21,6 +21,8 @@ import java.util.stream.Stream;
  * the slot may leave after the next commit. A call that fetches more values than the heap can hold is served by {@link #releaseUnreachable}.
  *
  * <p>A followed value leaves only after its encoding has shown it to be plain data. Any other value, and any doubt, pins all followed slots for good.
+ *
+ * <p>Nothing leaves while the map has a place in the {@link ScanRoom}.
  */
 final class Cache {
     /** Reading a loose value again is cheap, so a larger cache of them would gain little. */
@@ -33,6 +35,8 @@ final class Cache {
     private static final int OVERFLOWING = 4;
     /** A commit follows at once when scans have loaded so many slots. */
     private static final int MANY_VISITS = 1000;
+    /** A call during which the map loses its place in the {@link ScanRoom} may add this fraction before it needs a garbage collection. */
+    private static final int GRACE = 8;
 
     final Slots resident = new Slots();
     final Visits visits = new Visits();
@@ -42,6 +46,8 @@ final class Cache {
     private final StoredEntries stored;
     private final SharedValues shared;
     private final CacheBudget.Share share;
+    private final ScanRoom.Claim room;
+    private final boolean scanned;
     /** Whether a garbage collection shows that the bolt has finished with a value. */
     private final boolean releases;
     /** The followed slots that are resident, in the order in which they are audited and evicted. It may hold removed ones. */
@@ -65,7 +71,9 @@ final class Cache {
         pin = choice.has(Traits.Flag.COMPARED) ? Finding.COMPARED : choice.pin();
         holdsAll = choice.has(Traits.Flag.COMPARED);
         releases = !choice.has(Traits.Flag.HELD_UNSEEN);
+        scanned = choice.has(Traits.Flag.SCANNED);
         share = around.budget().join();
+        room = around.budget().scanRoom.claim();
         flusher = new Flusher(table, this, stored, shared);
     }
 
@@ -91,6 +99,29 @@ final class Cache {
         holdsAll = true;
         pin(reason);
         resize();
+    }
+
+    /** Reports whether the map has a place in the {@link ScanRoom}. */
+    boolean staysWhole() {
+        return room.isGranted();
+    }
+
+    /** Decides whether a scanned map stays whole from now on. */
+    void claimRoom(boolean betweenCalls) {
+        if (!scanned) {
+            return;
+        }
+        if (pin == null) {
+            long usual = resident.size() == 0 ? usualWeight : residentBytes() / resident.size();
+            room.renew(residentBytes(), usual * (table.size() - resident.size()), betweenCalls);
+        } else {
+            room.release();
+        }
+        resize();
+    }
+
+    private long residentBytes() {
+        return looseBytes + followedBytes + numberedBytes;
     }
 
     /** Reports whether only a commit can bring the cache back to its bound, and should not wait. Only the executor may call it without the lock. */
@@ -139,7 +170,9 @@ final class Cache {
 
     /** Reports whether the cache could hold all entries, if their values are like one of them. */
     boolean hasRoomForAll(Object value) {
-        if (Codec.isPlain(value)) {
+        if (staysWhole()) {
+            return true;
+        } else if (Codec.isPlain(value)) {
             long bytes = (long) table.size() * (SLOT_BYTES + (value instanceof String text ? text.length() : 0));
             return holdsAll || fits(bytes, MAX_LOOSE_BYTES);
         }
@@ -221,7 +254,7 @@ final class Cache {
     }
 
     private void resize() {
-        share.resize(holdsAll ? 0 : looseBytes + visitedBytes + (pin == null ? followedBytes : 0));
+        share.resize(holdsAll || staysWhole() ? 0 : looseBytes + visitedBytes + (pin == null ? followedBytes : 0));
     }
 
     /** Records that the bolt has put a slot's value, or may change it. */
@@ -244,6 +277,13 @@ final class Cache {
 
     private void makeRoom() {
         if (holdsAll || !table.isKeptByKey()) {
+            return;
+        }
+        if (room.isOutgrown(residentBytes())) {
+            claimRoom(false);
+            collectAbove = staysWhole() ? collectAbove : Math.max(collectAbove, followedBytes + followedBytes / GRACE);
+        }
+        if (staysWhole()) {
             return;
         }
         boolean mostlyLoose = looseBytes > visitedBytes + (pin == null ? followedBytes : 0);
@@ -272,6 +312,9 @@ final class Cache {
             }
         }
         flusher.dropEvicted();
+        if (resident.size() < table.size()) { // Otherwise the views may have the order of the buckets.
+            resident.trim();
+        }
     }
 
     private void evict(Slot slot) {
@@ -292,7 +335,8 @@ final class Cache {
         collectAbove = 0;
         visits.take().forEach(this::endVisit);
         checkHeap(0);
-        if (holdsAll || !share.exceeds(1)) {
+        claimRoom(true);
+        if (holdsAll || staysWhole() || !share.exceeds(1)) {
             return;
         }
         long target = share.target();
@@ -333,7 +377,7 @@ final class Cache {
     private void checkHeap(long ofThisCall) {
         long staying = 0;
         if (holdsAll || followedBytes > 0) {
-            long average = (looseBytes + followedBytes + numberedBytes) / Math.max(resident.size(), 1);
+            long average = residentBytes() / Math.max(resident.size(), 1);
             staying = pin == null ? 0 : average * table.size();
         }
         if (share.hold(Math.max(staying, numberedBytes) + ofThisCall)) {
@@ -396,6 +440,7 @@ final class Cache {
     }
 
     void close() {
+        room.release();
         share.close();
     }
 }

@@ -15,6 +15,8 @@ final class CacheBudget {
     /** A cache reports a change of its size when that reaches this fraction of the budget. */
     private static final int RESOLUTION = 1024;
 
+    /** The maps that have a place there do not count against the budget. */
+    final ScanRoom scanRoom;
     private final long limit;
     private final long heap;
     /** What the entries take that cannot leave the heap. */
@@ -23,12 +25,13 @@ final class CacheBudget {
     private final AtomicInteger caches = new AtomicInteger();
 
     CacheBudget(long limit) {
-        this(limit, Runtime.getRuntime().maxMemory());
+        this(limit, Runtime.getRuntime().maxMemory(), ScanRoom.ofWorker());
     }
 
-    CacheBudget(long limit, long heap) {
+    CacheBudget(long limit, long heap, ScanRoom scanRoom) {
         this.limit = limit;
         this.heap = heap;
+        this.scanRoom = scanRoom;
     }
 
     Share join() {

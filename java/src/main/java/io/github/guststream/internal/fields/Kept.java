@@ -9,6 +9,9 @@ import java.util.function.Function;
 
 /** One kept field. It has a replacement, or else an obstacle that says why it is part of the snapshot. */
 final class Kept {
+    static final String WHOLE = ", which stays on the heap, because execute scans it and the heap has room";
+    static final String NO_ROOM = ", whose scans are slow, because the heap has no room for all of it";
+
     final FieldChoice choice;
     final FieldPath field;
     String obstacle;
@@ -85,8 +88,12 @@ final class Kept {
         String pin = table().pin();
         if (pin != null) {
             return table().shape().word + ", whose values stay on the heap, because " + pin.replaceAll("\\p{Cntrl}", " ");
+        } else if (table().hasNumberedEntries()) {
+            return table().shape().word + ", with entries that stay on the heap, because " + Finding.NUMBERED_KEYS;
+        } else if (choice.has(Traits.Flag.SCANNED)) {
+            return table().shape().word + (table().staysWhole() ? WHOLE : NO_ROOM);
         }
-        return table().shape().word + (table().hasNumberedEntries() ? ", with entries that stay on the heap, because " + Finding.NUMBERED_KEYS : "");
+        return table().shape().word;
     }
 
     Catalog.Line line(String cost) {

@@ -71,6 +71,7 @@ final class MapTable {
         if (shape == Shape.CONCURRENT_MAP && choice.has(Traits.Flag.KEY_SET)) {
             mirroredKeys();
         }
+        cache.claimRoom(true);
     }
 
     private void visit(Object mutable) {
@@ -119,6 +120,11 @@ final class MapTable {
     /** Returns why the mutable values that the bolt has used stay on the heap, or null. */
     String pin() {
         return cache.pin();
+    }
+
+    /** Reports whether all entries stay on the heap for now, because the bolt scans them. */
+    synchronized boolean staysWhole() {
+        return cache.staysWhole();
     }
 
     boolean isCrowded() {

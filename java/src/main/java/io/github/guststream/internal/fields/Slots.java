@@ -37,12 +37,24 @@ final class Slots implements Iterable<Slot> {
 
     void add(Slot slot) {
         if (size >= buckets.length - buckets.length / 4) {
-            Slot[] larger = new Slot[2 * buckets.length];
-            forEach(old -> link(larger, old));
-            buckets = larger;
+            rehash(2 * buckets.length);
         }
         link(buckets, slot);
         size++;
+    }
+
+    /** Gives up the buckets that a much larger number of slots has needed. That changes the order. */
+    void trim() {
+        int enough = 4 * Integer.highestOneBit(Math.max(size, 4));
+        if (buckets.length > 2 * enough) {
+            rehash(enough);
+        }
+    }
+
+    private void rehash(int length) {
+        Slot[] next = new Slot[length];
+        forEach(old -> link(next, old));
+        buckets = next;
     }
 
     private static void link(Slot[] to, Slot slot) {

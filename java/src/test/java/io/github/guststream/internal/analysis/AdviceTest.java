@@ -74,6 +74,25 @@ class AdviceTest {
         return bolts.tests(dir);
     }
 
+    private void scanned(String name, String execute) {
+        map(name, How.COMPACT_MAP, "while there is room", "Map<String, Long> m = new HashMap<>();", "", COUNT + execute, Traits.Flag.SCANNED);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> saysThatExecuteScansAMap(@TempDir Path dir) throws IOException {
+        scanned("Loop", "for (Map.Entry<String, Long> e : m.entrySet()) e.getValue();");
+        scanned("Expires", "m.values().removeIf(n -> n > 9);");
+        scanned("Sorts", "m.entrySet().stream().sorted(Map.Entry.comparingByValue()).count();");
+        scanned("Visits", "m.forEach((key, n) -> LOG.info(key));");
+        scanned("Copies", "new ArrayList<>(m.keySet()).size();");
+        String counts = "Map<String, Long> m = new HashMap<>(); ";
+        map("AtTheEnd", How.COMPACT_MAP, "refers to", counts + "public void cleanup() { m.forEach((key, n) -> LOG.info(key)); }", "", COUNT);
+        map("LooksUp", How.COMPACT_MAP, "refers to", counts, "", "if (m.keySet().contains(k)) " + COUNT);
+        map("OneValue", How.TRACKED_MAP, "refers to", "Map<String, ArrayList<String>> m = new HashMap<>();", "",
+                "m.computeIfAbsent(k, x -> new ArrayList<>()).removeIf(String::isEmpty);");
+        return bolts.tests(dir);
+    }
+
     @TestFactory
     Stream<DynamicTest> saysWhatStaysOnTheHeap(@TempDir Path dir) throws IOException {
         String counts = "Map<String, Long> m = new HashMap<>(); ";

@@ -49,6 +49,8 @@ class GeneratedBoltsTest {
     private static final int CACHE_BYTES = 4000;
     /** With this cache, a scan evicts in the middle of a call. That takes garbage collections, so only some bolts get it. */
     private static final int TINY_CACHE_BYTES = 1500;
+    /** A third of the bolts have room for some of a scanned map's keys, so that the map loses its place as it grows. */
+    private static final int SCAN_BYTES = 6000;
     private static final FieldSettings AUTO = new FieldSettings(true, List.of(), false);
 
     @TestFactory
@@ -150,6 +152,7 @@ class GeneratedBoltsTest {
         List<Object> said = new ArrayList<>();
         task.emits = said::addAll;
         task.cacheBytes = constructor.getName().hashCode() % 25 == 0 ? TINY_CACHE_BYTES : CACHE_BYTES;
+        task.scanBytes = constructor.getName().hashCode() % 3 == 0 ? SCAN_BYTES : 0;
         List<Tuple> tuples = tuples(constructor);
         for (int i = 0; i < STEPS; i++) {
             if (i % stepsBetweenRestores == 0) {

@@ -58,6 +58,9 @@ final class Task {
                     traits)).toList();
     long cacheBytes = 64 << 20;
     long heapBytes = 1 << 30;
+    /** The limit of the {@link ScanRoom}. With none, a map that the bolt scans is evicted like any other. */
+    long scanBytes;
+    long freeHeap = Long.MAX_VALUE;
     /** It gets the values of each emit. */
     Consumer<List<?>> emits = values -> { };
     IBolt bolt;
@@ -73,7 +76,7 @@ final class Task {
         bolt = next;
         store = store.reopen();
         ExecutorCommits.current().tasks.clear();
-        CacheBudget budget = new CacheBudget(cacheBytes, heapBytes);
+        CacheBudget budget = new CacheBudget(cacheBytes, heapBytes, new ScanRoom(scanBytes, () -> freeHeap));
         wrapper = new FieldBolt(bolt, "count", settings, new FieldBolt.Environment((c, context) -> store,
                 (user, receivers) -> choices.apply(user), () -> now, budget));
         wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, this::collect)));

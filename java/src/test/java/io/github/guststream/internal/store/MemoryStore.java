@@ -22,6 +22,7 @@ public final class MemoryStore implements Store {
     private CompletableFuture<Void> flight = CompletableFuture.completedFuture(null);
     private boolean slow;
     private int writes;
+    private int reads;
     private long bytesWritten;
     private RuntimeException failure;
 
@@ -34,6 +35,11 @@ public final class MemoryStore implements Store {
     /** Returns the number of commits that changed something. */
     public synchronized int writes() {
         return writes;
+    }
+
+    /** Returns how many entries of maps have been looked up or scanned. */
+    public synchronized int reads() {
+        return reads;
     }
 
     public synchronized long bytesWritten() {
@@ -70,6 +76,7 @@ public final class MemoryStore implements Store {
 
     @Override
     public synchronized byte[] get(byte[] key) {
+        reads += Keys.isRecord(key) ? 0 : 1;
         ByteBuffer wrapped = ByteBuffer.wrap(key);
         return changes.getOrDefault(wrapped, inFlight.getOrDefault(wrapped, durable.get(wrapped)));
     }
@@ -95,11 +102,12 @@ public final class MemoryStore implements Store {
     }
 
     @Override
-    public Iterator<Map.Entry<byte[], byte[]>> sortedEntries(byte first, List<byte[]> further) {
+    public synchronized Iterator<Map.Entry<byte[], byte[]>> sortedEntries(byte first, List<byte[]> further) {
         Map<byte[], byte[]> sorted = new TreeMap<>(Arrays::compare);
         entries().forEachRemaining(entry -> sorted.put(entry.getKey(), entry.getValue()));
         further.forEach(key -> sorted.put(key, new byte[0]));
         sorted.keySet().removeIf(key -> key[0] != first);
+        reads += sorted.size();
         return sorted.entrySet().iterator();
     }
 

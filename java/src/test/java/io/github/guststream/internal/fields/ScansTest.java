@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.guststream.internal.analysis.Traits;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What a call that visits all entries reads, writes and keeps on the heap. */
+class ScansTest {
+    private static final int MANY = 1000;
+    /** It is enough for MANY entries, but not for twice as many. */
+    private static final int ROOM = 450 * MANY;
+
+    static class Scanner extends Task.Bolt {
+        Map<Integer, long[]> totals = new HashMap<>();
+        Set<Integer> seen = new HashSet<>();
+
+        void add(int from, int to) {
+            IntStream.range(from, to).forEach(key -> totals.computeIfAbsent(key, unused -> new long[1])[0]++);
+        }
+
+        long sum() {
+            return totals.values().stream().mapToLong(total -> total[0]).sum();
+        }
+
+        MapTable table() {
+            return ((Replacement) totals).table();
+        }
+    }
+
+    private final Task task = new Task("totals", "seen");
+
+    private Scanner start(long room) {
+        task.conf = Map.of(FieldSettings.VERSION, FieldSettings.KEYS_VERSION);
+        task.traits = Traits.of(Traits.Flag.SCANNED);
+        task.cacheBytes = 150L * MANY;
+        task.scanBytes = room;
+        return task.start(new Scanner());
+    }
+
+    private Scanner filled(long room) {
+        Scanner bolt = start(room);
+        task.commit(() -> bolt.add(0, MANY));
+        return bolt;
+    }
+
+    /** Returns how many entries a call and its commit read from the store. */
+    private int readsOf(Runnable call) {
+        int before = task.store.reads();
+        task.commit(call);
+        return task.store.reads() - before;
+    }
+
+    @Test
+    void aScannedMapStaysOnTheHeapWhileThereIsRoom() {
+        Scanner bolt = filled(ROOM);
+        assertEquals(MANY, bolt.table().followedSlots());
+        assertEquals("map" + Kept.WHOLE, task.how("totals"));
+    }
+
+    @Test
+    void aMapThatOutgrowsTheRoomLeavesTheHeapAndKeepsItsChanges() {
+        Scanner bolt = filled(ROOM);
+        task.commit(() -> bolt.add(0, 2 * MANY));
+        assertFalse(bolt.table().staysWhole());
+        assertTrue(bolt.table().followedSlots() < MANY, bolt.table().followedSlots() + " values are on the heap");
+        assertEquals(3 * MANY, bolt.sum());
+        assertEquals(3 * MANY, start(ROOM).sum());
+        assertEquals("map" + Kept.NO_ROOM, task.how("totals"));
+    }
+
+    @Test
+    void aMapGivesWayToOtherObjectsAndKeepsItsOrder() {
+        Scanner bolt = filled(ROOM);
+        List<Integer> order = new ArrayList<>(bolt.totals.keySet());
+        task.freeHeap = 0;
+        task.commit(() -> { });
+        assertTrue(bolt.table().followedSlots() < MANY, bolt.table().followedSlots() + " values are on the heap");
+        assertEquals(order, new ArrayList<>(bolt.totals.keySet()));
+        task.freeHeap = Long.MAX_VALUE;
+        task.commit(() -> { });
+        task.commit(bolt::sum);
+        assertEquals(MANY, bolt.table().followedSlots());
+    }
+
+    @Test
+    void theFirstScanAfterARestartBringsASetBack() {
+        Scanner first = start(ROOM);
+        task.commit(() -> IntStream.range(0, MANY).forEach(first.seen::add));
+        Scanner bolt = start(ROOM);
+        assertEquals(MANY, readsOf(() -> bolt.seen.forEach(key -> { })));
+        assertEquals(0, readsOf(() -> IntStream.range(0, MANY).forEach(bolt.seen::contains)));
+    }
+
+    @Test
+    void aScanWithoutRoomDoesNotDisplaceTheCache() {
+        filled(0);
+        Scanner bolt = start(0);
+        task.commit(() -> bolt.add(0, 1));
+        long[] cached = bolt.totals.get(0);
+        task.commit(bolt::sum);
+        assertEquals(1, bolt.table().followedSlots());
+        assertSame(cached, bolt.totals.get(0));
+    }
+
+    @Test
+    void theMapsOfAWorkerShareTheRoom() {
+        ScanRoom room = new ScanRoom(1000, () -> Long.MAX_VALUE);
+        ScanRoom.Claim first = room.claim();
+        ScanRoom.Claim second = room.claim();
+        first.renew(600, 0, true);
+        second.renew(0, 400, true);
+        assertEquals(List.of(true, false), List.of(first.isGranted(), second.isGranted()));
+        first.release();
+        second.renew(0, 400, true);
+        assertTrue(second.isGranted());
+    }
+
+    @Test
+    void theJvmReportsItsFreeHeap() {
+        System.gc(); // The garbage of other tests would count as used.
+        ScanRoom.Claim claim = ScanRoom.ofWorker().claim();
+        claim.renew(0, 1 << 20, true);
+        assertTrue(claim.isGranted());
+    }
+}
