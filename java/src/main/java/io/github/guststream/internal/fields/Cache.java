@@ -37,6 +37,8 @@ final class Cache {
     private static final int MANY_VISITS = 1000;
     /** A call during which the map loses its place in the {@link ScanRoom} may add this fraction before it needs a garbage collection. */
     private static final int GRACE = 8;
+    /** Beside the encoding of a longer value, its look-up in the store hardly counts. */
+    private static final int MAX_REMEMBERED_BYTES = 128;
 
     final Slots resident = new Slots();
     final Visits visits = new Visits();
@@ -148,7 +150,7 @@ final class Cache {
     }
 
     /** Adds the slot of a stored entry. A scan leaves the cache as it is, unless that can hold the whole map. */
-    Slot load(StoredEntries.Entry entry, Scan scan) {
+    Slot load(StoredEntries.Decoded entry, Scan scan) {
         makeRoom();
         Slot slot = slotFor(entry.key());
         boolean passes = scan != null && table.inExecutor() && !holdsAll && table.isKeptByKey() && !hasRoomForAll(entry.value());
@@ -158,7 +160,16 @@ final class Cache {
         } else {
             resident.add(slot);
         }
+        remember(slot, entry.bytes());
         return slot;
+    }
+
+    /** Gets the bytes that the store has for a slot. The commit after a scan compares every mutable value with them. */
+    void remember(Slot slot, byte[] storedValue) {
+        boolean ofScan = staysWhole() || slot.place == Slot.VISITED;
+        if (ofScan && slot.mutable && slot.storedValue == null && storedValue.length <= MAX_REMEMBERED_BYTES) {
+            slot.storedValue = storedValue;
+        }
     }
 
     private Slot slotFor(Object storedKey) {
@@ -188,6 +199,7 @@ final class Cache {
         slot.followed = false;
         slot.dirty = false;
         slot.value = null;
+        slot.storedValue = null;
         assign(slot, value);
     }
 

@@ -31,6 +31,8 @@ final class Flusher {
     private Slot encoding;
     /** Whether a mutable value has been put since the last flush, or one has been handed out that can refer to others. */
     private boolean mayShare;
+    /** Whether a scan has begun since the last flush. Most of the values that it hands out do not change. */
+    private boolean scanned;
     private long changesInARow;
 
     Flusher(MapTable table, Cache cache, StoredEntries stored, SharedValues shared) {
@@ -56,6 +58,10 @@ final class Flusher {
 
     void notePut(Slot slot) {
         mayShare |= slot.mutable;
+    }
+
+    void noteScan() {
+        scanned = true;
     }
 
     boolean mayShare() {
@@ -106,6 +112,7 @@ final class Flusher {
         dirty.forEach(slot -> slot.dirty = false);
         dirty = new ArrayList<>();
         mayShare = false;
+        scanned = false;
         retained.forEach(this::mark);
     }
 
@@ -115,7 +122,7 @@ final class Flusher {
             if (slot.isRemoved()) {
                 continue;
             }
-            boolean mayBeBlind = slot.place == Slot.RESIDENT && retained.isEmpty();
+            boolean mayBeBlind = slot.place == Slot.RESIDENT && retained.isEmpty() && !scanned;
             if (!slot.followed || !slot.inStore) {
                 write(slot, false);
             } else if (mayBeBlind && slot.blindWrites > 0) {
@@ -162,7 +169,9 @@ final class Flusher {
             if (footprint.unlisted() != null && !(slot instanceof Slot.Numbered)) {
                 cache.pin("one holds " + footprint.unlisted());
             }
-            return stored.write(slot, value, compare);
+            boolean written = stored.write(slot, value, compare);
+            cache.remember(slot, value);
+            return written;
         } finally {
             encoding = null;
         }

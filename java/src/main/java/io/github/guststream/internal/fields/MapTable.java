@@ -209,7 +209,7 @@ final class MapTable {
             loadAll("only the method equals of a " + key.getClass().getName() + " can tell which key it is");
             return cache.get(key, null);
         }
-        StoredEntries.Entry entry = form.hasBytes() ? stored.read(key) : null;
+        StoredEntries.Decoded entry = form.hasBytes() ? stored.read(key) : null;
         if (entry == null) {
             absent = Codec.isImmutable(key) ? key : NO_KEY;
             return null;
@@ -453,6 +453,7 @@ final class MapTable {
 
     /** Begins a scan in the order of all views. Unless it is to be robust, its caller checks {@link #modifications}. */
     synchronized Scan scan(boolean robust) {
+        cache.flusher.noteScan();
         return mirror == null ? order.scan(robust || !inExecutor()) : order.scanOf(mirror);
     }
 

@@ -97,7 +97,7 @@ final class Scan {
     /** Must follow {@link #advance} at once. An immutable value needs no slot. */
     Object value() {
         if (slot == null) {
-            StoredEntries.Entry entry = stored.decodeEntry(key, bytes);
+            StoredEntries.Decoded entry = stored.decodeEntry(key, bytes);
             if (!stored.isMutable(entry.value()) && !cache.hasRoomForAll(entry.value())) {
                 return entry.value();
             }

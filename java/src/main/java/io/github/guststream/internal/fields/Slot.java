@@ -2,7 +2,7 @@
 
 package io.github.guststream.internal.fields;
 
-/** An entry of a {@link MapTable} that is on the heap. The table's lock guards it. It takes 40 bytes, and a further field would make that 48. */
+/** An entry of a {@link MapTable} that is on the heap. The table's lock guards it. It takes 48 bytes. */
 class Slot {
     /** The places of a slot. One that is visited has been loaded by a scan, and stays only until the next commit. */
     static final byte RESIDENT = 0;
@@ -13,6 +13,8 @@ class Slot {
     final Object key;
     final int hash;
     Object value;
+    /** Exactly the bytes that the store has as its value, or null. They spare a commit the look-up. */
+    byte[] storedValue;
     /** The next one in its bucket of a {@link Slots}. */
     Slot next;
     /** The estimated heap of the whole entry, in bytes. */

@@ -26,8 +26,11 @@ import java.util.stream.StreamSupport;
 
 /** The entries of one map in the store, with their number and their table of classes. The lock of its {@link MapTable} guards it. */
 final class StoredEntries {
-    /** It is also the stored value of a numbered entry, and of one that records its key. The names of this class and of its components are stored. */
+    /** The stored value of a numbered entry, and of one that records its key. The names of this class and of its components are stored. */
     record Entry(Object key, Object value) {}
+
+    /** An entry that has been read, with the bytes of its stored value. */
+    record Decoded(Object key, Object value, byte[] bytes) {}
 
     final Cost cost = new Cost();
     final Codec codec;
@@ -127,7 +130,7 @@ final class StoredEntries {
         if (key instanceof long[] || Codec.isPlain(key)) {
             return;
         }
-        Entry entry = decodeEntry(key, stored.getValue());
+        Decoded entry = decodeEntry(key, stored.getValue());
         store.delete(stored.getKey());
         Slot slot = newSlot(entry.key);
         slot.value = entry.value;
@@ -193,7 +196,7 @@ final class StoredEntries {
     }
 
     /** Returns null if there is no entry for a key, which must have bytes. */
-    Entry read(Object key) {
+    Decoded read(Object key) {
         byte[] bytes = codec.encode(number, key);
         byte[] value = bytes.length > Store.MAX_KEY_BYTES ? null : store.get(bytes);
         if (value == null) {
@@ -206,10 +209,13 @@ final class StoredEntries {
         return store.get(key);
     }
 
-    Entry decodeEntry(Object decodedKey, byte[] bytes) {
+    Decoded decodeEntry(Object decodedKey, byte[] bytes) {
         lastLength = bytes.length;
         Object value = decode(bytes, 0);
-        return value instanceof Entry entry ? new Entry(KeyForms.keyOf(entry.key, decodedKey), entry.value) : new Entry(decodedKey, value);
+        if (value instanceof Entry entry) {
+            return new Decoded(KeyForms.keyOf(entry.key, decodedKey), entry.value, bytes);
+        }
+        return new Decoded(decodedKey, value, bytes);
     }
 
     /** Returns the bytes of the value that was decoded last. */
@@ -242,10 +248,15 @@ final class StoredEntries {
 
     /** Writes an entry, unless it is to be compared and has not changed. It reports whether it did. */
     boolean write(Slot slot, byte[] value, boolean compare) {
-        byte[] key = keyOf(slot);
-        if (compare && Arrays.equals(value, store.get(key))) {
+        if (compare && Arrays.equals(value, slot.storedValue)) {
             return false;
         }
+        byte[] key = keyOf(slot);
+        boolean mustLookUp = compare && slot.storedValue == null;
+        if (mustLookUp && Arrays.equals(value, store.get(key))) {
+            return false;
+        }
+        slot.storedValue = null;
         store.put(key, value);
         slot.inStore = true;
         writes++;

@@ -71,6 +71,35 @@ class ScansTest {
     }
 
     @Test
+    void theCommitAfterAScanLooksUpNoValue() {
+        Scanner whole = filled(ROOM);
+        assertEquals(0, readsOf(whole::sum));
+        Scanner evicted = start(0);
+        assertEquals(MANY, readsOf(evicted::sum));
+    }
+
+    @Test
+    void aScanWritesOnlyTheValuesThatHaveChanged() {
+        Scanner bolt = filled(ROOM);
+        task.commit(() -> bolt.add(0, MANY));
+        int before = task.store.puts();
+        task.commit(() -> bolt.totals.forEach((key, total) -> total[0] += key == 7 ? 1 : 0));
+        assertEquals(1, task.store.puts() - before);
+        assertEquals(2 * MANY + 1, start(ROOM).sum());
+    }
+
+    @Test
+    void aValueThatReturnsToEarlierBytesIsWritten() {
+        Scanner bolt = filled(ROOM);
+        long[] first = bolt.totals.get(0);
+        task.commit(() -> bolt.totals.put(0, null));
+        task.commit(() -> bolt.totals.put(0, first));
+        task.commit(() -> bolt.totals.values().forEach(total -> total[0]++));
+        task.commit(() -> bolt.totals.values().forEach(total -> total[0]--));
+        assertEquals(MANY, start(ROOM).sum());
+    }
+
+    @Test
     void aMapThatOutgrowsTheRoomLeavesTheHeapAndKeepsItsChanges() {
         Scanner bolt = filled(ROOM);
         task.commit(() -> bolt.add(0, 2 * MANY));

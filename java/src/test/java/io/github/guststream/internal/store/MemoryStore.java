@@ -23,6 +23,7 @@ public final class MemoryStore implements Store {
     private boolean slow;
     private int writes;
     private int reads;
+    private int puts;
     private long bytesWritten;
     private RuntimeException failure;
 
@@ -40,6 +41,11 @@ public final class MemoryStore implements Store {
     /** Returns how many entries of maps have been looked up or scanned. */
     public synchronized int reads() {
         return reads;
+    }
+
+    /** Returns how many entries of maps have been put. */
+    public synchronized int puts() {
+        return puts;
     }
 
     public synchronized long bytesWritten() {
@@ -84,6 +90,7 @@ public final class MemoryStore implements Store {
     @Override
     public synchronized void put(byte[] key, byte[] value) {
         assertTrue(key.length <= MAX_KEY_BYTES);
+        puts += Keys.isRecord(key) ? 0 : 1;
         bytesWritten += key.length + value.length;
         changes.put(ByteBuffer.wrap(key), value);
     }
