@@ -29,9 +29,14 @@ final class Flat {
         }
     }
 
-    /** Returns null unless the input has an object of a flat class. */
+    /** Returns null unless the input has an array of primitives, or an object of one of the topology's flat classes. */
     static Object read(Input in, ClassTable classes, Originals originals) {
-        if (in.next() != Tag.OBJECT) {
+        int tag = in.next();
+        if (tag == Tag.PRIMITIVES) {
+            Object array = in.primitives();
+            in.expectEnd();
+            return array;
+        } else if (tag != Tag.OBJECT) {
             return null;
         }
         ClassTable.Stored stored = classes.resolve(in.fixed(Long.BYTES));

@@ -130,6 +130,8 @@ final class Input {
         int length = count();
         if (type == 'B') {
             return raw(length);
+        } else if (PRIMITIVE_CODES.indexOf(type) < 0) {
+            throw CodecException.damaged("unknown type of array " + type);
         }
         Object array = Array.newInstance(PRIMITIVE_TYPES.get(PRIMITIVE_CODES.indexOf(type)), length);
         for (int i = 0; i < length; i++) {

@@ -142,6 +142,7 @@ class CodecTest {
         Object[] arrays = {new long[] {Long.MIN_VALUE}, new int[][] {{-1}, {}}, new short[] {-3}, new char[] {'\uffff'}, new double[] {-0.0},
             new float[] {1.5f}, new boolean[] {true, false}, new String[] {"\ud800", null}};
         assertArrayEquals(arrays, copy(arrays));
+        assertArrayEquals(arrays, Arrays.stream(arrays).map(array -> copy(array)).toArray());
     }
 
     @Test
@@ -222,6 +223,7 @@ class CodecTest {
     void damagedBytesGiveOnlyCodecExceptions() {
         Codec codec = new Codec(null);
         assertThrows(CodecException.class, () -> codec.decode(new Output().put(Tag.PRIMITIVES).put('J').unsigned(Integer.MAX_VALUE).take()));
+        assertThrows(CodecException.class, () -> codec.decode(new Output().put(Tag.PRIMITIVES).put('X').unsigned(0).take()));
         Random random = new Random(1);
         int refused = 0;
         for (int i = 0; i < 2000; i++) {
