@@ -198,6 +198,7 @@ final class Cache {
         slot.place = place;
         slot.followed = false;
         slot.dirty = false;
+        slot.flushed = false;
         slot.value = null;
         slot.storedValue = null;
         assign(slot, value);

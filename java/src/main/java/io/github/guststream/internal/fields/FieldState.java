@@ -310,10 +310,10 @@ final class FieldState {
             }
             for (MapTable table : tables) {
                 long start = System.nanoTime();
-                table.flush(comparisons);
+                double repeated = table.flush(comparisons);
                 long took = System.nanoTime() - start;
                 table.cost().spent(took);
-                encodingNanos += table.followedSlots() > 0 ? took : 0;
+                encodingNanos += table.followedSlots() > 0 ? (long) (took * repeated) : 0;
             }
             writeSnapshot();
         } while (moveMapsToSnapshot());
@@ -458,7 +458,7 @@ final class FieldState {
         });
     }
 
-    /** Returns how long the last commit took to encode the snapshot and mutable values, whose cost does not follow the number of tuples. */
+    /** Returns how long the last commit took to encode the snapshot and the mutable values that recur. That cost does not follow the number of tuples. */
     long encodingNanos() {
         return encodingNanos;
     }

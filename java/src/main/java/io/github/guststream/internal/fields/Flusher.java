@@ -95,8 +95,12 @@ final class Flusher {
         writeDirty();
     }
 
-    /** Hands the changes to the store. It also compares some other followed values with their stored bytes. */
-    void flush(int comparisons) {
+    /**
+     * Hands the changes to the store. It also compares some other followed values with their stored bytes.
+     *
+     * @return the share of its work that went to entries which an earlier flush has had too, and which rarer commits would therefore spare
+     */
+    double flush(int comparisons) {
         writeDirty();
         Deque<Slot> followed = cache.followed();
         if (followed.size() > 2L * cache.resident.size()) {
@@ -109,11 +113,25 @@ final class Flusher {
                 audit(slot);
             }
         }
-        dirty.forEach(slot -> slot.dirty = false);
-        dirty = new ArrayList<>();
+        double repeated = cleanAll();
         mayShare = false;
         scanned = false;
         retained.forEach(this::mark);
+        return repeated;
+    }
+
+    /** Empties the list of dirty slots, and returns the share of their weight that has been flushed before. */
+    private double cleanAll() {
+        long all = 0;
+        long repeated = 0;
+        for (Slot slot : dirty) {
+            all += slot.weight;
+            repeated += slot.flushed ? slot.weight : 0;
+            slot.flushed = true;
+            slot.dirty = false;
+        }
+        dirty = new ArrayList<>();
+        return all == 0 ? 1 : (double) repeated / all;
     }
 
     private void writeDirty() {

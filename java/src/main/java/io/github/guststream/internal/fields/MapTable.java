@@ -411,12 +411,14 @@ final class MapTable {
         cache.flusher.claim();
     }
 
-    /** Hands the changes to the store. It also compares some other mutable values with their stored bytes. */
-    synchronized void flush(int comparisons) {
-        if (obstacle == null) {
-            cache.flusher.flush(comparisons);
-            stored.writeRecords(size);
+    /** Hands the changes to the store, and returns the result of {@link Flusher#flush}. */
+    synchronized double flush(int comparisons) {
+        if (obstacle != null) {
+            return 0;
         }
+        double repeated = cache.flusher.flush(comparisons);
+        stored.writeRecords(size);
+        return repeated;
     }
 
     /** Evicts what exceeds the cache's bound. It must follow the encoding of all of the task's fields, between two calls of the bolt. */

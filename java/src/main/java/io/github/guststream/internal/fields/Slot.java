@@ -32,6 +32,8 @@ class Slot {
     boolean owner;
     /** Whether the store has its key. */
     boolean inStore;
+    /** Whether a flush has looked at it since it came onto the heap. */
+    boolean flushed;
     /** How many more commits write it without first comparing it with its stored bytes. */
     byte blindWrites;
 

@@ -335,6 +335,20 @@ class StoredMapTest {
         assertArrayEquals(new long[] {2}, (long[]) task.start(new Holder()).map.get("kept"));
     }
 
+    /** A task rests after an encoding only for that share, because random updates of a large map cost the same however rarely it commits. */
+    @Test
+    void aFlushReportsHowMuchOfItsWorkRecurs() {
+        Map<Object, Object> map = new Task("map").start(new Holder()).map;
+        MapTable table = ((Replacement) map).table();
+        map.put(0, new long[1]);
+        assertEquals(0.0, table.flush(0));
+        map.get(0);
+        assertEquals(1.0, table.flush(0));
+        map.get(0);
+        map.put(1, new long[1]);
+        assertEquals(0.5, table.flush(0), 0.1);
+    }
+
     @Test
     void aMapWithoutAStoredSizeIsCounted() {
         Task task = new Task("map");
