@@ -2,17 +2,12 @@
 
 package io.github.guststream.internal.codec;
 
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Calendar;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.ConcurrentModificationException;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,17 +28,12 @@ final class GraphWriter {
     private final Output out;
     private final Mode mode;
     private final Numbering numbers;
-    private final List<SerialStreams.Writer> streams = new ArrayList<>();
     private final List<Layout> unverified = new ArrayList<>();
     /** The ascending numbers of the objects that are being written, and that a reader can create only from their whole content. */
     private int[] unfinished = NO_NUMBERS;
     private int unfinishedCount;
-    private int depth;
-    private long nestedPath;
-    /** The class of the innermost object that Java is serializing. */
-    private Class<?> streamRoot;
-    /** The mutable objects that were left in the streams. It is null if there are none. */
-    private Set<Object> inStreams;
+    /** It is null until the graph has an object that Java serializes. */
+    private SerialWriter serial;
     /** It is null until the graph has a view or a lambda. */
     private StandIns standIns;
     private final List<Object> openLists = new ArrayList<>();
@@ -74,16 +64,9 @@ final class GraphWriter {
 
     /** Leaves the whole value in the output. */
     void finish() {
-        if (streams.isEmpty()) {
-            return;
+        if (serial != null) {
+            serial.prependStreams(out);
         }
-        byte[] main = out.take();
-        out.put(Tag.STREAMS).unsigned(streams.size());
-        for (SerialStreams.Writer stream : streams) {
-            byte[] bytes = stream.toBytes();
-            out.unsigned(bytes.length).raw(bytes);
-        }
-        out.raw(main);
     }
 
     /** Writes a bolt's fields as a map from their paths. */
@@ -128,7 +111,7 @@ final class GraphWriter {
     /** Writes anything but a scalar. Only a field is assignable, that is, can get its value after the rest has been read. */
     private void object(Object given, long path, boolean assignable) {
         Object value = standIns == null ? given : standIns.representative(given);
-        if (inStreams != null && inStreams.contains(value) && !codec.takesBack(value)) {
+        if (serial != null && serial.hasLeftInStream(value) && !codec.takesBack(value)) {
             codec.takeBack(value.getClass());
             throw new Retry();
         }
@@ -191,7 +174,7 @@ final class GraphWriter {
         return codec.originals().storesStandIns() && Internals.areOpen();
     }
 
-    private void unlistIf(boolean condition, String what) {
+    void unlistIf(boolean condition, String what) {
         if (condition && !inFixture) {
             codec.footprint().unlist(what);
         }
@@ -384,58 +367,12 @@ final class GraphWriter {
     private void serialized(Object value, Layout layout, long path) {
         needsReadBack(layout);
         out.put(Tag.SERIALIZED);
-        long outerPath = nestedPath;
-        Class<?> outerRoot = streamRoot;
-        nestedPath = path;
-        streamRoot = layout.type;
-        try {
-            if (depth == streams.size()) {
-                streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), this));
-            }
-            // A calendar that is serialized computes its pending fields, which changes the effect of the bolt's next call of set.
-            streams.get(depth++).writeRoot(value instanceof Calendar calendar ? calendar.clone() : value);
-        } catch (IOException e) {
-            throw new CodecException(CodecException.Problem.UNSUPPORTED, "Java cannot serialize its " + layout.type.getName() + " (" + e + ")", e);
-        }
-        depth--;
-        nestedPath = outerPath;
-        streamRoot = outerRoot;
+        serial = serial == null ? new SerialWriter(this, codec, mode, numbers) : serial;
+        serial.write(value, path);
     }
 
-    /**
-     * Writes an object that a serialized one holds, unless it is better left in the stream, and reports whether it did. The private parts of a
-     * serial form stay there, because they often refer to each other.
-     */
-    boolean takeBack(Object value) {
-        Class<?> type = value.getClass();
-        if (Layout.isScalar(type) || value instanceof Enum<?> || value instanceof IOException) {
-            return false; // A stream that fails writes its exception.
-        }
-        Layout layout = Layout.of(type);
-        boolean part = type.isArray() || layout.form == Layout.Form.SERIALIZED && !(Layout.isJdk(type) && Modifier.isPublic(type.getModifiers()));
-        if (part && !numbers.has(value) && !codec.originals().isBolt(value)) {
-            return codec.originals().hasBolt() && takeBackPart(value, layout);
-        }
-        nestedPath = below(nestedPath, -3);
-        object(value, nestedPath, false);
-        return true;
-    }
-
-    /** Writes what looks like a private part if it is one of the bolt's own objects. The paths of the others stay those of earlier releases. */
-    private boolean takeBackPart(Object part, Layout layout) {
-        boolean inHolder = PlainData.isHolder(streamRoot);
-        boolean inLambda = streamRoot.isHidden() || streamRoot == java.lang.invoke.SerializedLambda.class;
-        boolean isElement = inHolder && !inLambda && layout.type.isArray();
-        boolean isOwn = isElement || codec.takesBack(part) || StoredLambda.isRebuilt(part);
-        if (isOwn && mode != Mode.SURVEY) {
-            object(part, nestedPath, false);
-            return true;
-        }
-        unlistIf(inHolder && !layout.type.isArray() && !PlainData.isProxyOfListed(layout.type), PlainData.describe(layout.type.getTypeName()));
-        if (!layout.immutable && mode != Mode.SURVEY) {
-            inStreams = inStreams == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : inStreams;
-            inStreams.add(part);
-        }
-        return false;
+    /** Writes an object that has been taken out of a serialization stream. */
+    void nested(Object value, long path) {
+        object(value, path, false);
     }
 }

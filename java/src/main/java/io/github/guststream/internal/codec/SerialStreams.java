@@ -30,12 +30,14 @@ final class SerialStreams {
     static final class Writer extends ObjectOutputStream {
         private final ByteArrayOutputStream bytes;
         private final GraphWriter graph;
+        private final SerialWriter parts;
         private boolean atRoot;
 
-        Writer(ByteArrayOutputStream bytes, GraphWriter graph) throws IOException {
+        Writer(ByteArrayOutputStream bytes, GraphWriter graph, SerialWriter parts) throws IOException {
             super(bytes);
             this.bytes = bytes;
             this.graph = graph;
+            this.parts = parts;
             enableReplaceObject(true);
         }
 
@@ -53,7 +55,7 @@ final class SerialStreams {
         protected Object replaceObject(Object object) {
             boolean root = atRoot;
             atRoot = false;
-            return !root && object != null && graph.takeBack(object) ? new Nested() : object;
+            return !root && object != null && parts.takeBack(object) ? new Nested() : object;
         }
 
         @Override

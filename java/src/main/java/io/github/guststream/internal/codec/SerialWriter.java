@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import io.github.guststream.internal.codec.GraphWriter.Mode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Calendar;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+
+/** Writes the objects of one graph that Java serializes, and decides which of their parts return from the {@link SerialStreams} to the graph. */
+final class SerialWriter {
+    private final GraphWriter graph;
+    private final Codec codec;
+    private final Mode mode;
+    private final Numbering numbers;
+    private final List<SerialStreams.Writer> streams = new ArrayList<>();
+    private int depth;
+    private long nestedPath;
+    /** The class of the innermost object that Java is serializing. */
+    private Class<?> streamRoot;
+    /** The mutable objects that were left in the streams. It is null if there are none. */
+    private Set<Object> inStreams;
+
+    SerialWriter(GraphWriter graph, Codec codec, Mode mode, Numbering numbers) {
+        this.graph = graph;
+        this.codec = codec;
+        this.mode = mode;
+        this.numbers = numbers;
+    }
+
+    void write(Object value, long path) {
+        long outerPath = nestedPath;
+        Class<?> outerRoot = streamRoot;
+        nestedPath = path;
+        streamRoot = value.getClass();
+        try {
+            if (depth == streams.size()) {
+                streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), graph, this));
+            }
+            // A calendar that is serialized computes its pending fields, which changes the effect of the bolt's next call of set.
+            streams.get(depth++).writeRoot(value instanceof Calendar calendar ? calendar.clone() : value);
+        } catch (IOException e) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, "Java cannot serialize its " + value.getClass().getName() + " (" + e + ")", e);
+        }
+        depth--;
+        nestedPath = outerPath;
+        streamRoot = outerRoot;
+    }
+
+    boolean hasLeftInStream(Object value) {
+        return inStreams != null && inStreams.contains(value);
+    }
+
+    /** Puts the streams before the rest of the graph, which an output has. */
+    void prependStreams(Output out) {
+        byte[] main = out.take();
+        out.put(Tag.STREAMS).unsigned(streams.size());
+        for (SerialStreams.Writer stream : streams) {
+            byte[] bytes = stream.toBytes();
+            out.unsigned(bytes.length).raw(bytes);
+        }
+        out.raw(main);
+    }
+
+    /**
+     * Writes an object that a serialized one holds, unless it is better left in the stream, and reports whether it did. The private parts of a
+     * serial form stay there, because they often refer to each other.
+     */
+    boolean takeBack(Object value) {
+        Class<?> type = value.getClass();
+        if (Layout.isScalar(type) || value instanceof Enum<?> || value instanceof IOException) {
+            return false; // A stream that fails writes its exception.
+        }
+        Layout layout = Layout.of(type);
+        boolean publicInJdk = Layout.isJdk(type) && Modifier.isPublic(type.getModifiers());
+        boolean privatelySerialized = layout.form == Layout.Form.SERIALIZED && !publicInJdk;
+        boolean part = type.isArray() || privatelySerialized;
+        if (part && !numbers.has(value) && !codec.originals().isBolt(value)) {
+            return codec.originals().hasBolt() && takeBackPart(value, layout);
+        }
+        nestedPath = GraphWriter.below(nestedPath, -3);
+        graph.nested(value, nestedPath);
+        return true;
+    }
+
+    /** Writes what looks like a private part if it is one of the bolt's own objects. The paths of the others stay those of earlier releases. */
+    private boolean takeBackPart(Object part, Layout layout) {
+        boolean inHolder = PlainData.isHolder(streamRoot);
+        boolean inLambda = streamRoot.isHidden() || streamRoot == java.lang.invoke.SerializedLambda.class;
+        boolean isElement = inHolder && !inLambda && layout.type.isArray();
+        boolean isOwn = isElement || codec.takesBack(part) || StoredLambda.isRebuilt(part);
+        if (isOwn && mode != Mode.SURVEY) {
+            graph.nested(part, nestedPath);
+            return true;
+        }
+        graph.unlistIf(inHolder && !layout.type.isArray() && !PlainData.isProxyOfListed(layout.type), PlainData.describe(layout.type.getTypeName()));
+        if (!layout.immutable && mode != Mode.SURVEY) {
+            inStreams = inStreams == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : inStreams;
+            inStreams.add(part);
+        }
+        return false;
+    }
+}
