@@ -320,6 +320,9 @@ public final class Analysis {
         if (finding.how() == How.SNAPSHOT) {
             finding = new Finding(path, How.SNAPSHOT, finding.reason() + storedTypes.remarkOnRestore(data(node.objects, chain)));
         }
+        if (finding.canBeKept()) {
+            finding = finding.withRemark(storedTypes.remarkOnCommit(data(node.objects, chain)));
+        }
         return finding.with(escapes.constants.of(path, chain, node));
     }
 

@@ -40,6 +40,10 @@ public record Finding(String path, How how, String reason, List<String> holders,
         return new Finding(path, how, reason, holders, emitted, traits.and(more));
     }
 
+    Finding withRemark(String remark) {
+        return new Finding(path, how, reason + remark, holders, emitted, traits);
+    }
+
     public boolean has(Traits.Flag flag) {
         return traits.flags().contains(flag);
     }

@@ -3,6 +3,7 @@
 package io.github.guststream.internal.analysis;
 
 import io.github.guststream.internal.codec.PlainData;
+import io.github.guststream.internal.codec.WriteMethods;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -11,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Tells from the names of classes what the worker's codec will decide. It loads only the JDK's classes, and asks the codec about those. */
 final class StoredTypes {
@@ -45,10 +47,23 @@ final class StoredTypes {
         } else if (Classes.isJdk(type) || classes.is(type, "java/lang/Enum") || type.equals("org/apache/storm/tuple/Values")) {
             return false;
         }
-        boolean serialized = classes.is(type, "java/io/Serializable") && classes.lineage(type).stream().filter(owner -> !Classes.isJdk(owner.name()))
-                .flatMap(owner -> owner.methods().stream()).anyMatch(method -> SERIAL_METHODS.matcher(method.member.name()).matches());
+        boolean serialized = serialMethods(type).findAny().isPresent();
         boolean extendsJdk = classes.lineage(type).stream().map(owner -> load(owner.name())).anyMatch(parent -> parent != null && parent != Object.class);
         return serialized || extendsJdk || type.startsWith("org/joda/time/");
+    }
+
+    private Stream<Member> serialMethods(String type) {
+        if (Classes.isJdk(type) || !classes.is(type, "java/io/Serializable")) {
+            return Stream.empty();
+        }
+        return classes.lineage(type).stream().filter(owner -> !Classes.isJdk(owner.name())).flatMap(owner -> owner.methods().stream())
+                .map(method -> method.member).filter(method -> SERIAL_METHODS.matcher(method.name()).matches());
+    }
+
+    /** Returns the words that end the reason for a field with some objects. They are empty if a commit runs none of the topology's methods. */
+    String remarkOnCommit(Set<Instance> objects) {
+        return objects.stream().map(object -> object.type).distinct().flatMap(this::serialMethods).filter(method -> WriteMethods.NAMES.contains(method.name()))
+                .findFirst().map(method -> "; commits call " + method + ", which must change nothing").orElse("");
     }
 
     /** Returns the words that end the reason for a snapshot with some objects. They are empty if a restore is known to change nothing. */

@@ -39,6 +39,7 @@ public final class Originals {
     private final Map<Object, Object> replaced = new IdentityHashMap<>();
     private final Map<Object, Field> sentinels = new IdentityHashMap<>();
     private final Fixtures fixtures = new Fixtures();
+    private final WriteMethods writeMethods;
     private boolean storesStandIns;
 
     public Originals(Object bolt) {
@@ -49,6 +50,7 @@ public final class Originals {
     public Originals(Object bolt, boolean internsStrings) {
         this.bolt = bolt;
         this.internsStrings = internsStrings;
+        writeMethods = new WriteMethods(bolt);
         if (bolt != null) {
             add(bolt, 0);
             findSentinels();
@@ -63,6 +65,10 @@ public final class Originals {
 
     public Fixtures fixtures() {
         return fixtures;
+    }
+
+    public WriteMethods writeMethods() {
+        return writeMethods;
     }
 
     /** Lets views and lambdas be stored in a form that the workers of releases up to 0.5.0 cannot read. */

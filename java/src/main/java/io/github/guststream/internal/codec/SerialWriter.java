@@ -39,6 +39,7 @@ final class SerialWriter {
         Class<?> outerRoot = streamRoot;
         nestedPath = path;
         streamRoot = value.getClass();
+        WriteMethods.Image image = codec.originals().writeMethods().before(value);
         try {
             if (depth == streams.size()) {
                 streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), graph, this));
@@ -48,6 +49,7 @@ final class SerialWriter {
         } catch (IOException e) {
             throw new CodecException(CodecException.Problem.UNSUPPORTED, "Java cannot serialize its " + value.getClass().getName() + " (" + e + ")", e);
         }
+        codec.originals().writeMethods().after(image);
         depth--;
         nestedPath = outerPath;
         streamRoot = outerRoot;

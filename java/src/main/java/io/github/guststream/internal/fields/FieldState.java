@@ -363,6 +363,11 @@ final class FieldState {
         return originals.fixtures().missed();
     }
 
+    /** Returns a method of Java's serialization that has changed the bolt's objects, or null. */
+    String changingWriteMethod() {
+        return originals.writeMethods().culprit();
+    }
+
     /** Reports whether a cache has grown so much that the commit which shrinks it must not wait. */
     boolean isCrowded() {
         for (MapTable table : tables) {

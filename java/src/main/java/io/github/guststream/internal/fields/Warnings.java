@@ -97,6 +97,10 @@ public final class Warnings {
     void afterCommit(FieldState state) {
         state.forOtherWriters(this::otherThread);
         state.forSharedParts(this::sharedPart);
+        if (state.changingWriteMethod() != null) {
+            once("write method", List.of(), "its kept objects have changed while a commit called " + state.changingWriteMethod()
+                    + ", so its results may differ from those on Storm", "Let that method change nothing, or remove its field from " + FieldSettings.KEY + ".");
+        }
         if (state.snapshot().length() > Codec.MAX_BYTES / 2) {
             once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length() >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
                     + " MiB", FieldException.SHRINK);

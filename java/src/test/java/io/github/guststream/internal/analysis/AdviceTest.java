@@ -74,6 +74,18 @@ class AdviceTest {
         return bolts.tests(dir);
     }
 
+    @TestFactory
+    Stream<DynamicTest> namesTheMethodThatACommitCalls(@TempDir Path dir) throws IOException {
+        String type = "static class V implements java.io.Serializable { int n; private void %s(java.io.Object%sStream stream) { n++; } } ";
+        String writes = type.formatted("writeObject", "Output");
+        String remark = "V.writeObject, which must change nothing";
+        String values = "Map<String, V> m = new HashMap<>();";
+        map("InMap", How.PINNED_MAP, remark, writes + values, "", "m.put(k, new V());");
+        map("Single", How.SNAPSHOT, remark, writes + "V m = new V();", "", "m.n++;");
+        map("OnlyReads", How.PINNED_MAP, "not plain data", type.formatted("readObject", "Input") + values, "", "m.put(k, new V());");
+        return bolts.tests(dir);
+    }
+
     private void scanned(String name, String execute) {
         map(name, How.COMPACT_MAP, "while there is room", "Map<String, Long> m = new HashMap<>();", "", COUNT + execute, Traits.Flag.SCANNED);
     }
