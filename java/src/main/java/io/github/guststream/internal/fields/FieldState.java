@@ -4,7 +4,6 @@ package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
-import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.Internals;
 import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Keys;
@@ -13,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,9 +103,9 @@ final class FieldState {
         boolean inPieces = version >= FieldSettings.PIECES_VERSION;
         Map<String, Catalog.Line> stored = Catalog.read(store);
         snapshot = new StoredSnapshot(store, inPieces);
-        Set<String> dropped = new HashSet<>();
+        RestoreCheck check = new RestoreCheck(component, fields, store, originals, stored);
         try {
-            checkOrDrop(stored, dropOnChange, droppable, dropped);
+            check.run(snapshot, dropOnChange, droppable);
         } catch (FieldException e) {
             if (!dropOnChange) {
                 throw e;
@@ -117,7 +115,8 @@ final class FieldState {
             stored.clear();
             snapshot = new StoredSnapshot(store, inPieces);
         }
-        byte[] bytes = snapshotUnless(stored, dropped);
+        Set<String> dropped = check.dropped();
+        byte[] bytes = check.bytesToRestore(snapshot);
         dropped.stream().map(stored::remove).filter(line -> line != null && line.map() != Catalog.SNAPSHOT)
                 .forEach(line -> StoredEntries.erase(store, line.map()));
         restored = !stored.isEmpty();
@@ -137,85 +136,6 @@ final class FieldState {
             kept.choice.traits().guards().stream().filter(guard -> !fields.containsKey(guard)).forEach(guard -> growth.unguarded(kept.field.path(), guard));
         }
         writeCatalog();
-    }
-
-    /** Adds to dropped the droppable fields that do not fit, and fails if another does not. */
-    private void checkOrDrop(Map<String, Catalog.Line> stored, boolean dropOnChange, List<String> droppable, Set<String> dropped) {
-        while (true) {
-            try {
-                check(stored, dropOnChange, droppable, dropped);
-                return;
-            } catch (FieldException e) {
-                if (e.path() == null || !stored.containsKey(e.path())) {
-                    throw e;
-                }
-                // A field that fails again cannot be passed over, and the snapshot can then be dropped only as a whole.
-                List<String> culprits = dropped.contains(e.path()) ? snapshotPaths(stored) : List.of(e.path());
-                if (!droppable.containsAll(culprits)) {
-                    throw e.orDrop(component, culprits);
-                }
-                LOG.warn("Bolt {} drops its fields {} as {} allows, because {}", component, culprits, FieldSettings.REMOVED, e.getMessage());
-                dropped.addAll(culprits);
-            }
-        }
-    }
-
-    private static List<String> snapshotPaths(Map<String, Catalog.Line> stored) {
-        return stored.values().stream().filter(line -> line.map() == Catalog.SNAPSHOT).map(Catalog.Line::path).toList();
-    }
-
-    /** Returns the stored snapshot, or null if there is none or all of its fields are dropped. */
-    private byte[] snapshotUnless(Map<String, Catalog.Line> stored, Set<String> dropped) {
-        return !dropped.isEmpty() && dropped.containsAll(snapshotPaths(stored)) ? null : snapshot.current().bytes();
-    }
-
-    /** Checks that the stored state fits the bolt, before anything is changed. */
-    private void check(Map<String, Catalog.Line> stored, boolean dropOnChange, List<String> droppable, Set<String> dropped) {
-        try {
-            for (Catalog.Line line : stored.values()) {
-                if (dropped.contains(line.path())) {
-                    continue;
-                }
-                if (fields.containsKey(line.path())) {
-                    checkField(line, fields.get(line.path()).field);
-                } else if (!dropOnChange) {
-                    throw new FieldException(line.path(), "it has stored state, but is no longer among the kept fields",
-                            "The stored state is untouched. Name it in " + FieldSettings.KEY + " again," + FieldException.OR_DROP + "discard it.");
-                }
-            }
-            byte[] bytes = snapshotUnless(stored, dropped);
-            if (bytes != null) {
-                new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, mutable -> { }).inspect(bytes, dropped).forEach(this::checkType);
-            }
-        } catch (CodecException e) {
-            if ((dropOnChange || !droppable.isEmpty()) && e.problem() != CodecException.Problem.CHANGED_CLASS) {
-                throw e; // Damage is not a change, and no reason to delete the rest.
-            }
-            throw new FieldException(e.field(), e.getMessage(), FieldException.REVERT);
-        }
-    }
-
-    private void checkField(Catalog.Line line, FieldPath field) {
-        String arguments = field.typeArguments();
-        if (!line.typeArguments().isEmpty() && !arguments.isEmpty() && !line.typeArguments().equals(arguments)) {
-            throw new FieldException(line.path(), "its type has changed from " + line.typeArguments() + " to " + arguments, FieldException.REVERT);
-        }
-        if (line.map() != Catalog.SNAPSHOT) {
-            Shape shape = Shape.of(line);
-            checkType(line.path(), shape.fits(field.get()) ? field.get() : shape.plain(new HashMap<>()));
-            try {
-                new Codec(store.get(Keys.classes(line.map()))).checkClasses();
-            } catch (CodecException e) {
-                throw e.in(line.path());
-            }
-        }
-    }
-
-    private void checkType(String path, Object value) {
-        if (fields.containsKey(path) && !fields.get(path).field.accepts(value)) {
-            throw new FieldException(path, "its type has changed, and does not take the stored " + (value == null ? null : value.getClass().getTypeName()),
-                    FieldException.REVERT);
-        }
     }
 
     /** A field that is stored by key stays so whatever the version, because it may have outgrown a snapshot. */
