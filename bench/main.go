@@ -49,7 +49,7 @@ func execute(args []string) int {
 	flags.IntVar(&o.reps, "reps", 5, "samples of each row on each side, unless another option or the row's method fixes their number")
 	flags.IntVar(&o.long, "long-reps", 1, "samples of failover and leader-killed, and of Storm's side of failover-young and update-jar-storm")
 	flags.IntVar(&o.work, "worker-reps", 3, "samples of the groups go-worker, state-bolts, moves, dataflow and postgres, "+
-		"of fields-replica-20, fields-memory-* and fields-10m, and of gust's side of update-*")
+		"of fields-replica-20, fields-memory-*, fields-scan-* and fields-10m, and of gust's side of update-*")
 	flags.DurationVar(&o.warm, "warm-up", 20*time.Second, "warm-up of Flink, go-worker, state-bolts and fields-replica-20; "+
 		"the rates of fast and the other rates of fields get at least 30s")
 	flags.Float64Var(&o.flow, "flow-scale", 1, "multiplies the fewest events of a dataflow's sample")

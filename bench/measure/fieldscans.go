@@ -12,8 +12,11 @@ import (
 	"github.com/gust-stream/gust/bench/rig"
 )
 
-// scanAllowance is the CPU that the target allows beyond a multiple of the plain heap's.
-const scanAllowance = time.Second
+// A scan may take scanFactor times the plain heap's CPU, and scanAllowance more.
+const (
+	scanFactor    = 3
+	scanAllowance = time.Second
+)
 
 // fieldScan is a bolt of the class Scans.
 type fieldScan struct {
@@ -30,8 +33,8 @@ func allFieldScans() []fieldScan {
 func fieldScanRows() (rows []report.Row) {
 	for _, scan := range allFieldScans() {
 		rows = append(rows, report.Row{
-			ID: scan.row(), Title: "the worker's CPU for " + scan.title + ", for gust beyond 1 s", Stock: scan.row() + " plain", Gust: scan.row() + " kept",
-			Beside: "plain heap", Unit: report.Seconds, Factor: 3, Target: "at most 3 times",
+			ID: scan.row(), Title: "the worker's CPU for " + scan.title, Stock: scan.row() + " bound", Gust: scan.row() + " kept",
+			Beside: "3 times the plain heap's, plus 1 s", Unit: report.Seconds, Factor: 1, Target: "no more",
 		})
 	}
 	return rows
@@ -51,7 +54,8 @@ func (r *Run) fieldScans(ctx context.Context) error {
 			return err
 		}
 		r.Samples.AddTime(scan.row()+" plain", plain)
-		r.Samples.AddTime(scan.row()+" kept", max(kept-scanAllowance, 0))
+		r.Samples.AddTime(scan.row()+" bound", scanFactor*plain+scanAllowance)
+		r.Samples.AddTime(scan.row()+" kept", kept)
 		r.Say("%s: %.2f s on the heap, and %.2f s with field state", scan.row(), plain.Seconds(), kept.Seconds())
 	}
 	return nil
@@ -61,9 +65,6 @@ func (r *Run) fieldScans(ctx context.Context) error {
 func (r *Run) cpuOfScan(ctx context.Context, scan fieldScan, conf ...string) (cpu time.Duration, err error) {
 	conf = append(conf, "bench.bolt="+scan.bolt, fmt.Sprint("bench.words=", scan.keys), "bench.rate=20")
 	err = r.withFields(ctx, 1, countID, conf, func(c *rig.Cluster, _ rig.Stamp) error {
-		if err := pause(ctx, span); err != nil {
-			return err
-		}
 		ledgers, err := c.Ledgers("fields", countID)
 		if err != nil || len(ledgers) != 1 {
 			return errors.Join(err, fmt.Errorf("%s has started %d times", countID, len(ledgers)))
