@@ -56,7 +56,8 @@ func execute(args []string) int {
 	flags.Int64Var(&o.size, "large-mb", 6000, "megabytes of keys and values in the rows about a large state")
 	flags.Int64Var(&o.sick, "sick-mib", 512, "mebibytes of keys and values in the rows about a sick machine")
 	flags.IntVar(&o.pend, "pending", 0, "another topology.max.spout.pending where the rows set one, below 0 none; for tries")
-	flags.DurationVar(&o.prof, "profile", 0, "write CPU profiles (*.pprof) of this length for the group go-worker; use it with --dir or --keep")
+	flags.DurationVar(&o.prof, "profile", 0, "write profiles of this length, *.pprof for the group go-worker and *.jfr for the rates of fast and fields "+
+		"whose sides take turns; use it with --dir or --keep")
 	flags.StringVar(&o.json, "json", "", "also write every sample to this file, as JSON")
 	flags.StringVar(&o.dir, "dir", "", "work in this directory, and keep it (default a temporary one)")
 	flags.StringVar(&o.lock, "lock", "", "hold flock(2) on this file while something is measured, for machines that others use too")

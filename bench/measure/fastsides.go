@@ -89,8 +89,38 @@ func (r *Run) compareSides(ctx context.Context, job fastJob, sides []*workerSide
 				return err
 			}
 		}
+		for i := 0; i < len(sides) && r.Profile > 0; i++ {
+			if err := r.profileSide(ctx, c, job, sides[i]); err != nil {
+				return err
+			}
+		}
 		return nil
 	})
+}
+
+// profileSide records a side's workers after all samples, and reports how the CPU is divided between them and the daemons with the state server.
+func (r *Run) profileSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
+	failed := side.signal(syscall.SIGCONT)
+	for _, pid := range side.pids {
+		failed = errors.Join(failed, r.Site.StartRecording(ctx, pid))
+	}
+	workersBefore, workersErr := rig.CPU(side.pids...)
+	daemonsBefore, daemonsErr := rig.CPU(c.Daemons()...)
+	if err := errors.Join(failed, workersErr, daemonsErr, pause(ctx, r.Profile)); err != nil {
+		return err
+	}
+	workers, workersErr := rig.CPU(side.pids...)
+	daemons, daemonsErr := rig.CPU(c.Daemons()...)
+	if err := errors.Join(workersErr, daemonsErr); err != nil {
+		return err
+	}
+	r.Say("%s, %s: %.2f cores in the workers and %.2f in the daemons", job.id, side.name,
+		(workers-workersBefore).Seconds()/r.Profile.Seconds(), (daemons-daemonsBefore).Seconds()/r.Profile.Seconds())
+	for i, pid := range side.pids {
+		file := filepath.Join(r.Site.Dir, fmt.Sprintf("%s-%s-%d.jfr", job.id, side.name, i+1))
+		failed = errors.Join(failed, r.Site.StopRecording(ctx, pid, file))
+	}
+	return errors.Join(failed, side.signal(syscall.SIGSTOP))
 }
 
 func (r *Run) warmUpSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {

@@ -51,7 +51,7 @@ type Run struct {
 	SickBytes int64
 	// Pending replaces the bound of spouts that emit as much as they can, unless it is 0; below 0 there is none.
 	Pending int
-	// Profile is how long gust's workers with Go components are profiled, 0 for not.
+	// Profile is how long gust's workers with Go components, and the Java workers that take turns, are profiled. It is 0 for no profile.
 	Profile time.Duration
 	Side    string // if not "", the only one that is measured
 	Lock    *Lock

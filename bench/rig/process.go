@@ -50,6 +50,20 @@ func (s *Site) Collect(ctx context.Context, pid int) error {
 	return s.jcmd(ctx, pid, "GC.run", "System.trim_native_heap")
 }
 
+// StartRecording has a JVM begin a flight recording with the settings for a profile.
+func (s *Site) StartRecording(ctx context.Context, pid int) error {
+	return s.jcmd(ctx, pid, "JFR.start name=bench settings=profile")
+}
+
+// StopRecording ends the flight recording of a JVM, and writes it to a file.
+func (s *Site) StopRecording(ctx context.Context, pid int, file string) error {
+	path, err := filepath.Abs(file) // The JVM has another working directory.
+	if err != nil {
+		return fmt.Errorf("name the recording of process %d: %w", pid, err)
+	}
+	return s.jcmd(ctx, pid, fmt.Sprintf("JFR.stop name=bench filename=%q", path))
+}
+
 // LiveHeap returns the bytes that a JVM's reachable objects take.
 func (s *Site) LiveHeap(ctx context.Context, pid int) (int64, error) {
 	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), "GC.class_histogram").Output()
