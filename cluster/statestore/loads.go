@@ -32,6 +32,8 @@ type Load struct {
 	Remove []stateapi.Name `json:"remove,omitempty"`
 	// Routings has the SetRecord.Routing of the states, by their component.
 	Routings map[string]string `json:"routings,omitempty"`
+	// UsedSince is the SetRecord.UsedSince of the states. It is 0 for an import.
+	UsedSince int64 `json:"usedSince,omitempty"`
 	// Force is set if existing histories are to be discarded.
 	Force bool `json:"force,omitempty"`
 	// Redundancy is that of the states which the load replaces. It is nil if there are none.

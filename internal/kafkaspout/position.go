@@ -110,7 +110,7 @@ type Continuation struct {
 	Replaces bool
 	// Stored is true if the spout feeds stored state, so that EARLIEST continues.
 	Stored bool
-	// Since is the time in the id of the version that began without that state, in seconds, or 0 if it is unknown. EARLIEST ignores the
+	// Since is the time in the id of the first version that is known to have run with that state, in seconds. EARLIEST ignores the
 	// offsets of older ids, because a task of that version may have failed before it could replace them.
 	Since int64
 }
@@ -143,7 +143,11 @@ func SinceAfter(conf config.Conf, spout string) int64 {
 	if c := ContinuationIn(conf, spout); c.Stored {
 		return c.Since
 	}
-	id := conf.String(config.StormId, "")
+	return TimeOf(conf.String(config.StormId, ""))
+}
+
+// TimeOf returns the time in a topology id, in seconds.
+func TimeOf(id string) int64 {
 	seconds, _ := strconv.ParseInt(id[strings.LastIndex(id, "-")+1:], 10, 64) // 0 stands for unknown
 	return seconds
 }

@@ -27,6 +27,9 @@ type SetRecord struct {
 	Routing string `json:"routing,omitempty"`
 	// Regional is set if the state was last used by a regional component, and so has only the tuples of this site.
 	Regional bool `json:"regional,omitempty"`
+	// UsedSince is the time in the id of the first topology version that has run with this data, in seconds. It is 0 until one has, and so
+	// also after an import or the rebuilding of a lost record. Only Nimbus reads it, to decide where a Kafka spout continues.
+	UsedSince int64 `json:"usedSince,omitempty"`
 	// Orphaned is set from the rebuilding of a lost record until a topology of that name runs again. The state does not expire meanwhile.
 	Orphaned bool `json:"orphaned,omitempty"`
 	// Came identifies the task's last arrival from another site whose keys have all been imported into the state. Once it is recorded, the
@@ -52,7 +55,7 @@ type SetRecord struct {
 func (w SetRecord) Same(o SetRecord) bool {
 	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned && w.Regional == o.Regional &&
-		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
+		w.UsedSince == o.UsedSince && w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
 		slices.Equal(w.Starts, o.Starts) && slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
 }
 

@@ -106,6 +106,7 @@ type States interface {
 	Key(ctx context.Context) ([]byte, error)
 	Record(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	Records(ctx context.Context) (records []statestore.Record, after uint64, err error)
+	RecordsOf(ctx context.Context, topology, owner string) ([]replica.SetRecord, error)
 	Loads(ctx context.Context) ([]statestore.Load, error)
 	RemoveLoad(ctx context.Context, id string) error
 	SetLoad(ctx context.Context, load statestore.Load) error

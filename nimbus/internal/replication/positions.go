@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // This file tells the Kafka spouts of a new topology id whether they continue from their committed offsets.
+//
+// A group's offsets may be older than the state that the spout feeds, because a version may create the state and never reach the brokers.
+// EARLIEST therefore continues only from the offsets of ids that have run with that state. An update carries the time of the first of
+// these ids in its conf, and the states' records keep it beyond a kill. Where it is unknown, no earlier id counts.
 
 package replication
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
 // succession is what a new topology id finds of its predecessors.
@@ -24,8 +30,45 @@ type succession struct {
 	running  *model.Code
 	// stored has the bolts of either version whose states outlast the start.
 	stored map[string]bool
+	// usedSince has the latest SetRecord.UsedSince among the states of each bolt.
+	usedSince map[string]int64
 	// renamed maps the former names of bolts to their new names.
 	renamed map[string]string
+}
+
+// usedSince returns the SetRecord.UsedSince of the record that follows old.
+func (s *recordSet) usedSince(old, next replica.SetRecord) int64 {
+	if next.UsedSince != 0 && next.Config.History.ID == old.Config.History.ID {
+		return next.UsedSince
+	}
+	if s.sides == nil || !next.Exists() || next.Def.Encoder == stateapi.DataflowEncoder {
+		return 0
+	}
+	t := s.sides.find(next.Def.Topology)
+	if t == nil || t.Held || t.Code == nil || t.Code.Submitter() != next.Def.Owner {
+		return 0
+	}
+	if _, runsHere := t.ExecutorOfState(next.Def.Name); !runsHere {
+		return 0
+	}
+	return kafkaspout.TimeOf(t.ID)
+}
+
+// boltsUsedSince returns succession.usedSince. It does not use the snapshot, which a new leader may not have yet.
+func (rc *Controller) boltsUsedSince(ctx context.Context, c *model.Code) (map[string]int64, error) {
+	since := map[string]int64{}
+	if !kafkaspout.FeedsState(c.Conf, c.User) {
+		return since, nil
+	}
+	records, err := rc.States.RecordsOf(ctx, c.Conf.String(config.TopologyName, ""), c.Submitter())
+	if err != nil {
+		return nil, fmt.Errorf("read the records of the state that Kafka spouts feed: %w", err)
+	}
+	for _, record := range records {
+		bolt := componentWithBolt(record.Def.Component, record.Bolt, func(id string) bool { return c.User.Bolts[id] != nil })
+		since[bolt] = max(since[bolt], record.UsedSince)
+	}
+	return since, nil
 }
 
 // storedBolts returns the bolts of c, and of the version that it replaces, that have a state. running may be nil.
@@ -86,6 +129,36 @@ func (s succession) feedsStoredState(f kafkaspout.Feed) bool {
 	})
 }
 
+// recordedSince returns the time from which all stored states of a feed have been in use, or 0 if their records do not have it.
+func (s succession) recordedSince(f kafkaspout.Feed) (since int64) {
+	for _, bolt := range f.Bolts {
+		if s.stored[bolt] {
+			since = max(since, s.usedSince[bolt])
+		}
+	}
+	return since
+}
+
+// continuationOf decides for one spout. unknown is true if it feeds stored state, but no offset is known to match that state.
+func (s succession) continuationOf(conf config.Conf, f kafkaspout.Feed) (next kafkaspout.Continuation, unknown bool) {
+	home := kafkaspout.ContinuationIn(conf, f.Spout)
+	storedHere := s.feedsStoredState(f)
+	next = kafkaspout.Continuation{Replaces: home.Replaces || s.replaces, Stored: home.Stored || storedHere}
+	var since int64
+	switch {
+	case s.running != nil && s.running.User.Spouts[f.Spout] != nil:
+		since = kafkaspout.SinceAfter(s.running.Conf, f.Spout)
+	case !storedHere, home.Replaces && home.Since != 0: // This site knows no more than the home.
+	case s.recordedSince(f) != 0:
+		since = s.recordedSince(f)
+	default:
+		since = kafkaspout.TimeOf(conf.String(config.StormId, ""))
+		unknown = true
+	}
+	next.Since = max(home.Since, since)
+	return next, unknown
+}
+
 // emptyBolts returns the bolts of a feed that begin without state. It leaves out those whose fields are chosen automatically, which may have none.
 func (s succession) emptyBolts(conf config.Conf, f kafkaspout.Feed) []string {
 	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
@@ -101,22 +174,22 @@ func notePositions(c *model.Code, s succession) {
 	continued := map[string]any{}
 	warnings, _ := c.Conf[config.GustStateWarnings].([]any)
 	for _, f := range kafkaspout.Feeds(c.Conf, c.User) {
-		next := kafkaspout.ContinuationIn(c.Conf, f.Spout)
-		storedHere := s.feedsStoredState(f)
-		next.Replaces = next.Replaces || s.replaces
-		next.Stored = next.Stored || storedHere
-		if s.running != nil && s.running.User.Spouts[f.Spout] != nil {
-			next.Since = max(next.Since, kafkaspout.SinceAfter(s.running.Conf, f.Spout))
-		}
+		next, unknown := s.continuationOf(c.Conf, f)
 		if f.Off || next.Entry() == nil {
 			continue
 		}
 		continued[f.Spout] = next.Entry()
+		if unknown {
+			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state that may not match its group's offsets, for example after an "+
+				"import. Unless those offsets have been reset, EARLIEST reads the topic again, so records may count twice. With another strategy, "+
+				"the state may lack earlier records", f.Spout))
+			continue
+		}
 		if next.Stored && !next.Replaces {
 			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state, so it continues from its group's offsets even with the "+
 				"strategy EARLIEST. To read the topic again, reset those offsets, or set %s to false", f.Spout, config.GustKafkaPosition))
 		}
-		if empty := s.emptyBolts(c.Conf, f); storedHere && len(empty) > 0 {
+		if empty := s.emptyBolts(c.Conf, f); s.feedsStoredState(f) && len(empty) > 0 {
 			warnings = append(warnings, fmt.Sprintf("the spout %.200q continues from its group's offsets, so any new state of %.200q lacks the earlier records",
 				f.Spout, empty[:min(len(empty), maxUnused)]))
 		}

@@ -8,10 +8,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -35,6 +39,7 @@ func TestWhereKafkaSpoutsContinue(t *testing.T) {
 	t.Parallel()
 	const both = "map[lines:[EARLIEST LATEST] table:[LATEST]]"
 	stored := map[string]bool{"count": true}
+	used := map[string]int64{"count": 100}
 	running := kafkaCode("count", nil)
 	fromHome := config.Conf{config.GustKafkaPositionContinued: map[string]any{"lines": kafkaspout.Continuation{Replaces: true, Stored: true}.Entry()}}
 	for name, c := range map[string]struct {
@@ -43,7 +48,8 @@ func TestWhereKafkaSpoutsContinue(t *testing.T) {
 		want, warning string
 	}{
 		"FirstSubmit":        {kafkaCode("count", nil), succession{}, "map[]", "<nil>"},
-		"SubmitWithState":    {kafkaCode("count", nil), succession{stored: stored}, "map[lines:[EARLIEST]]", "even with the strategy EARLIEST"},
+		"SubmitWithState":    {kafkaCode("count", nil), succession{stored: stored, usedSince: used}, "map[lines:[EARLIEST]]", "even with the strategy EARLIEST"},
+		"SubmitAfterImport":  {kafkaCode("count", nil), succession{stored: stored}, "map[lines:[EARLIEST]]", "EARLIEST reads the topic again"},
 		"Update":             {kafkaCode("count", nil), succession{replaces: true, running: running, stored: stored}, both, "<nil>"},
 		"UpdateWithoutState": {kafkaCode("count", nil), succession{replaces: true, running: running}, "map[lines:[LATEST] table:[LATEST]]", "<nil>"},
 		"Rename": {
@@ -81,5 +87,63 @@ func TestUpdatesCarryTheTimeAtWhichTheStateBegan(t *testing.T) {
 			t.Errorf("%s continues from the offsets since %d", id, since)
 		}
 		running = next
+	}
+}
+
+func TestEarliestContinuesOnlyFromVersionsThatHaveRunWithTheState(t *testing.T) {
+	t.Parallel()
+	stored := map[string]bool{"count": true}
+	used := map[string]int64{"count": 200, "lookup": 250}
+	withoutSpouts := kafkaCode("count", config.Conf{config.StormId: "words-2-250"})
+	withoutSpouts.User.Spouts = nil
+	updatedAtHome := kafkaspout.Continuation{Replaces: true, Stored: true, Since: 100}
+	for name, c := range map[string]struct {
+		home   kafkaspout.Continuation
+		before succession
+		want   int64
+	}{
+		"Submit":          {before: succession{stored: stored, usedSince: used}, want: 200},
+		"Unknown":         {before: succession{stored: stored}, want: 300},
+		"UpdateAddsSpout": {before: succession{replaces: true, running: withoutSpouts, stored: stored, usedSince: used}, want: 200},
+		"PartOfSubmit":    {home: kafkaspout.Continuation{Stored: true, Since: 100}, before: succession{stored: stored, usedSince: used}, want: 200},
+		"PartOfUpdate":    {home: updatedAtHome, before: succession{stored: stored}, want: 100},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			next := kafkaCode("count", config.Conf{config.StormId: "words-3-300", config.GustKafkaPositionContinued: map[string]any{"lines": c.home.Entry()}})
+			notePositions(next, c.before)
+			if got := kafkaspout.ContinuationIn(next.Conf, "lines").Since; got != c.want {
+				t.Errorf("the spout continues from the offsets since %d, want %d", got, c.want)
+			}
+		})
+	}
+}
+
+func TestARecordKeepsTheTimeOfTheFirstVersionThatRunsWithIt(t *testing.T) {
+	t.Parallel()
+	version := func(id string, held bool) *model.Topology {
+		return &model.Topology{
+			ID: id, Held: held, Code: groupedBy("shop"), FirstTask: map[string]int64{"count": 1},
+			Executors: []storm.ExecutorID{{1, 1}}, Components: map[storm.ExecutorID]string{{1, 1}: "count"},
+		}
+	}
+	var running *model.Topology
+	s := newRecordSet()
+	s.live = []replica.Candidate{{Peer: "a"}}
+	s.sides = &sides{find: func(string) *model.Topology { return running }}
+	name := stateapi.Name{Topology: "t", Component: "count"}
+	record := replica.SetRecord{Def: stateapi.Definition{Name: name, Tasks: 1, Shards: 1}, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true}}
+	s.load([]statestore.Record{{Word: record}}, 0, time.Time{})
+	for _, running = range []*model.Topology{nil, version("t-1-100", true), version("t-2-200", false), version("t-3-300", false), nil} {
+		s.applied(s.decide(nil, homeAt("a")))
+	}
+	if got := s.records[name].UsedSince; got != 200 {
+		t.Fatalf("the state is used since %d, want 200", got)
+	}
+	for id, want := range map[string]int64{"import": 0, "rescale": 200} {
+		steps := s.loadSteps(statestore.Load{ID: id, Force: true, UsedSince: want, States: []statestore.LoadState{{Def: record.Def, Primary: "a"}}})
+		if got := steps[0].New.UsedSince; got != want {
+			t.Errorf("after the %s, the state is used since %d, want %d", id, got, want)
+		}
 	}
 }

@@ -255,7 +255,8 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 
 // hasCurrentMarks reports whether the fields of a record that follow from its topology are up to date.
 func (s *recordSet) hasCurrentMarks(w replica.SetRecord) bool {
-	return s.left(w) == w.Left && s.routingOf(w) == w.Routing && s.staysOrphaned(w) == w.Orphaned && s.isRegional(w) == w.Regional
+	return s.left(w) == w.Left && s.routingOf(w) == w.Routing && s.staysOrphaned(w) == w.Orphaned && s.isRegional(w) == w.Regional &&
+		s.usedSince(w, w) == w.UsedSince
 }
 
 // ensureRecord adds an empty record for a task that has none.
@@ -290,6 +291,7 @@ func (s *recordSet) nextRecord(w replica.SetRecord, v replica.View, reports []st
 		next.Bolt = s.boltOf(next)
 		next.Routing = s.routingOf(next)
 		next.Regional = s.isRegional(next)
+		next.UsedSince = s.usedSince(w, next)
 		next.Orphaned = s.isOrphaned(w, next, v.Claims)
 	}
 	s.checkStep(w, next, v, heeded)

@@ -179,7 +179,11 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 	if err := cmp.Or(checkBoltNames(c, rc.currentSnapshot().bolts), checkRoutings(c, rc.currentSnapshot(), drop, replaces), countErr); err != nil {
 		return err
 	}
-	notePositions(c, rc.successionOf(c, known, drop, renamed, replaces))
+	before := rc.successionOf(c, known, drop, renamed, replaces)
+	if before.usedSince, err = rc.boltsUsedSince(ctx, c); err != nil {
+		return err
+	}
+	notePositions(c, before)
 	if len(drop) > 0 {
 		slices.Sort(drop)
 		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))

@@ -40,6 +40,17 @@ type replaced struct {
 	records []replica.SetRecord
 }
 
+// usedSinceAfter returns the SetRecord.UsedSince of the states that replace these. Only a rescale names components, and it keeps their data.
+func (r replaced) usedSinceAfter(o relay.LoadOptions) (since int64) {
+	if len(o.Components) == 0 {
+		return 0
+	}
+	for _, record := range r.records {
+		since = max(since, record.UsedSince)
+	}
+	return since
+}
+
 // enter locks a scope for a step of a load, and keeps its topology from being submitted meanwhile. It returns the states that the load
 // would replace.
 func (s *Service) enter(ctx context.Context, scope relay.Scope, options func() (relay.LoadOptions, error)) (
@@ -175,6 +186,7 @@ func (s *Service) commitLoad(ctx context.Context, scope relay.Scope, q relay.Com
 		return none, err
 	}
 	decision := statestore.Load{ID: l.id, Topology: scope.Topology, Force: l.options.Force, Routings: q.Routings}
+	decision.UsedSince = existing.usedSinceAfter(l.options)
 	byNode := map[string][]stateapi.Definition{}
 	for _, state := range q.States {
 		delete(existing.names, state.Def.Name)

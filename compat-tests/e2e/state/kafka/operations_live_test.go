@@ -9,6 +9,7 @@
 package kafka
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -72,6 +73,29 @@ func TestKeyValueStateIsExactAfterPlannedOperations(t *testing.T) {
 	w.step("rolling-restart", w.restartSupervisors)
 	w.step("rebalance", func() { w.rebalance(1) })
 	testbed.Must(t, stop())
+	w.expectExact()
+}
+
+// TestASubmitIgnoresOffsetsThatAreOlderThanItsState leaves the group with the offsets of a removed state. The second submit creates an
+// empty state, and does not touch those offsets, because its spout's port is closed.
+func TestASubmitIgnoresOffsetsThatAreOlderThanItsState(t *testing.T) {
+	w := startWords(t)
+	testbed.Must(t, w.Fill(w.ctx, 100))
+	w.step("first", func() { w.submit(earliest) })
+	w.kill()
+	w.gust("state", "rm", w.Name, "--all-machines")
+	closed, err := testbed.Ports(1)
+	testbed.Must(t, err)
+	w.submit(earliest, fmt.Sprint("words.brokers=127.0.0.1:", closed[0]))
+	_, err = w.Samples(w.ctx)
+	testbed.Must(t, err)
+	w.kill()
+	testbed.Must(t, w.Fill(w.ctx, 100))
+	w.step("third", func() {
+		if said := w.submit(earliest); !strings.Contains(said, "even with the strategy EARLIEST") {
+			t.Errorf("the submit has not found the empty state: %s", said)
+		}
+	})
 	w.expectExact()
 }
 

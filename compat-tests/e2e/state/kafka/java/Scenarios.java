@@ -89,6 +89,10 @@ public final class Scenarios {
         expectNotice(update, "another topology or program");
     }
 
+    static void theRangesOfAFormerStateAreIgnored() throws Exception {
+        expect(Topic.numbers(5, 31), withAGap().start("UNCOMMITTED_EARLIEST", "words-3-300", Topic.continuedSince(200, "EARLIEST")).finish("30"));
+    }
+
     static void aResetWins() throws Exception {
         for (String strategy : STRATEGIES) {
             Topic topic = withAGap();

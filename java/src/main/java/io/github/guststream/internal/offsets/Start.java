@@ -37,8 +37,8 @@ enum Start {
             case THIS_TOPOLOGY_ID -> true;
             case OPERATOR -> succeeds || restarted;
             case PREDECESSOR -> applies;
-            // The state lacks the records before such an offset, and EARLIEST would have read them.
-            case FORMER_STATE, STRANGER -> applies && !strategy.equals("EARLIEST");
+            // The state lacks the records that this author has finished. Only LATEST skips fewer of them by continuing than on Storm.
+            case FORMER_STATE, STRANGER -> applies && strategy.equals("LATEST");
         };
         return continues ? CONTINUES : AS_ON_STORM;
     }

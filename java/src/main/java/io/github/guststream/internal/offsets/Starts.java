@@ -69,7 +69,8 @@ final class Starts {
     }
 
     private void warnOfStranger(Start.Author author) {
-        if (author == Start.Author.STRANGER && task.feedsStoredState() && !warned) {
+        boolean repeats = task.feedsStoredState() && parts.strategy().equals("EARLIEST");
+        if (author == Start.Author.STRANGER && repeats && !warned) {
             warned = true;
             task.notice("feeds stored state, but begins again, because another topology or program has committed its group's offsets, so records"
                     + " may count twice. Give the spout a group.id of its own, and reset that group's offsets to where it should continue.");

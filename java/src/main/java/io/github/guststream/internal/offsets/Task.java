@@ -53,7 +53,7 @@ final class Task {
         return other.equals(stem) || other.equals(topologyName);
     }
 
-    /** Returns the time in the id of the version that began without stored state, in seconds, or 0 if Nimbus does not know it. */
+    /** Returns the time in the id of the first version that is known to have run with the stored state, in seconds. */
     long stateSince() {
         return stateSince;
     }
