@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
@@ -193,15 +192,19 @@ public final class Scenarios {
         expect(want.size() + 3L, topic.committed().offset());
     }
 
-    /** Kafka deletes a group's offsets with their topic, but a mirror or a backup may bring them back. */
     static void aTopicThatIsCreatedAgainLosesNothing() throws Exception {
-        Topic topic = new Topic(30);
-        topic.submit().finish("29", "0"::equals);
-        OffsetAndMetadata before = topic.committed();
-        topic.createAgain();
-        topic.write(Topic.numbers(100, 140));
-        topic.setOffset(before.offset(), before.metadata());
-        expect(Topic.numbers(100, 140), topic.update().finish("139"));
+        Topic topic = withAGap();
+        topic.replaceWith(Topic.numbers(100, 140));
+        Run update = topic.update();
+        expect(Topic.numbers(100, 140), update.finish("139"));
+        expectNotice(update, "a topic with another id");
+    }
+
+    /** The same topology id continues at the offset, as on Storm. */
+    static void theRangesOfAnotherTopicAreIgnored() throws Exception {
+        Topic topic = withAGap();
+        topic.replaceWith(Topic.numbers(100, 140));
+        expect(Topic.numbers(105, 140), topic.submit().finish("139"));
     }
 
     /** Storm's own metadata has the thread's name, which here leaves no room for ranges. */

@@ -71,10 +71,16 @@ final class Topic {
         });
     }
 
-    void createAgain() throws Exception {
+    /** Creates the topic again with records of the year 1970, and restores the group's commit as a mirror or a backup would. */
+    void replaceWith(List<String> values) throws Exception {
+        OffsetAndMetadata before = committed();
         ADMIN.deleteTopics(List.of(name)).all().get();
         Run.await("the deletion of the group's offset", () -> committed() == null);
-        create(Map.of());
+        create(Map.of("retention.ms", "-1"));
+        try (Producer<String, String> producer = producer(Map.of("max.in.flight.requests.per.connection", 1))) {
+            values.forEach(value -> producer.send(new ProducerRecord<>(name, 0, 1L, value, value)));
+        }
+        setOffset(before.offset(), before.metadata());
     }
 
     Producer<String, String> producer(Map<String, Object> more) {

@@ -24,7 +24,7 @@ final class Committer {
 
     private final Consumer<?, ?> consumer;
     private final String stormsMetadata;
-    private final String brokers;
+    private final TopicIds topicIds;
     private final Task task;
     /** What the broker is known to have. */
     private final Map<TopicPartition, OffsetAndMetadata> stored = new ConcurrentHashMap<>();
@@ -34,10 +34,10 @@ final class Committer {
     /** An error that would have ended the worker on Storm too, or null. */
     private Exception fatal;
 
-    Committer(SpoutParts parts, Task task) {
+    Committer(SpoutParts parts, TopicIds topicIds, Task task) {
         consumer = parts.consumer;
         stormsMetadata = parts.metadata.getCommitMetadata();
-        brokers = parts.brokers();
+        this.topicIds = topicIds;
         this.task = task;
     }
 
@@ -102,7 +102,7 @@ final class Committer {
     private Map<TopicPartition, OffsetAndMetadata> changed(Map<TopicPartition, Position> positions) {
         Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
         positions.forEach((partition, position) -> {
-            String ranges = refusesRanges ? "" : position.encode(task.ownerOf(brokers, partition.toString()));
+            String ranges = refusesRanges ? "" : topicIds.encode(partition, position);
             OffsetAndMetadata commit = new OffsetAndMetadata(position.offset(), stormsMetadata + ranges);
             if (!commit.equals(stored.get(partition))) {
                 changed.put(partition, commit);

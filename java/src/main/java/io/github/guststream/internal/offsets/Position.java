@@ -21,7 +21,7 @@ record Position(long offset, List<Range> ranges) {
     private static final String MARK = " gust1:";
     private static final Pattern RANGE = Pattern.compile("(\\d{1,18})-(\\d{1,18})@(-?\\d{1,18})/(-?\\d{1,9})");
 
-    /** Returns the text to append to Storm's metadata. {@code owner} names the topology, the brokers and the partition. */
+    /** Returns the text to append to Storm's metadata. {@code owner} names the topology, the topic's id and the partition. */
     String encode(String owner) {
         if (ranges.isEmpty()) {
             return "";

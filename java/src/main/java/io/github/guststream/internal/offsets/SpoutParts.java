@@ -72,8 +72,8 @@ final class SpoutParts {
         return config.getFirstPollOffsetStrategy().name();
     }
 
-    String brokers() {
-        return String.valueOf(config.getKafkaProps().get("bootstrap.servers"));
+    Map<String, Object> properties() {
+        return config.getKafkaProps();
     }
 
     long commitPeriodMillis() {

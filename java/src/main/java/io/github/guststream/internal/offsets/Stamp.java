@@ -4,7 +4,7 @@ package io.github.guststream.internal.offsets;
 
 /**
  * When a record was written, or a bound for several records. A record beyond the bound of its offset shows that the log has been rewritten. A
- * truncation raises the leader epoch. A topic that is created again begins its epochs again, so only the timestamp can reveal it.
+ * truncation raises the leader epoch. A topic that is created again has another id, but a spout that is running can notice only its timestamps.
  */
 record Stamp(long timestamp, int leaderEpoch) {
     static final Stamp NONE = new Stamp(-1, -1);

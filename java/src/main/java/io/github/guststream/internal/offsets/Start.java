@@ -19,6 +19,8 @@ enum Start {
         PREDECESSOR,
         /** A topology of this name from before the state began. */
         FORMER_STATE,
+        /** An earlier version that has read another topic of this name. A tool has restored or mirrored its commit. */
+        OTHER_TOPIC,
         /** Another topology or program that uses the same group. */
         STRANGER
     }
@@ -38,7 +40,7 @@ enum Start {
             case OPERATOR -> succeeds || restarted;
             case PREDECESSOR -> applies;
             // The state lacks the records that this author has finished. Only LATEST skips fewer of them by continuing than on Storm.
-            case FORMER_STATE, STRANGER -> applies && strategy.equals("LATEST");
+            case FORMER_STATE, OTHER_TOPIC, STRANGER -> applies && strategy.equals("LATEST");
         };
         return continues ? CONTINUES : AS_ON_STORM;
     }

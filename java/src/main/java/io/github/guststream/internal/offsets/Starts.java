@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.offsets;
 
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,15 +18,17 @@ final class Starts {
     private static final Pattern TOPOLOGY_ID = Pattern.compile("\"topologyId\":\"([^\"]*)-\\d+-(\\d{1,18})\"");
 
     private final SpoutParts parts;
+    private final TopicIds topicIds;
     private final Task task;
     private final boolean restarted;
     /** The positions at which the partitions of the assignment in progress continue. */
     private final Map<TopicPartition, Position> continuing = new HashMap<>();
+    private final Set<Start.Author> warnedOf = EnumSet.noneOf(Start.Author.class);
     private boolean foundOffsets;
-    private boolean warned;
 
-    Starts(SpoutParts parts, Task task) {
+    Starts(SpoutParts parts, TopicIds topicIds, Task task) {
         this.parts = parts;
+        this.topicIds = topicIds;
         this.task = task;
         restarted = Start.ignoresOffsets(parts.strategy()) && task.hasStarted();
     }
@@ -39,7 +42,7 @@ final class Starts {
         foundOffsets = true;
         Start.Author author = authorOf(partition, found);
         if (Start.of(author, parts.strategy(), task.continued(), restarted) == Start.AS_ON_STORM) {
-            warnOfStranger(author);
+            warnOfRepeats(author);
             return found;
         }
         long offset = found.offset();
@@ -50,7 +53,7 @@ final class Starts {
             }
             offset = Math.max(offset, parts.consumer.beginningOffsets(Set.of(partition)).get(partition));
         }
-        continuing.put(partition, Position.decode(task.ownerOf(parts.brokers(), partition.toString()), found.offset(), metadataOf(found)));
+        continuing.put(partition, topicIds.decode(partition, found.offset(), metadataOf(found)));
         return new OffsetAndMetadata(offset, parts.metadata.getCommitMetadata());
     }
 
@@ -65,13 +68,21 @@ final class Starts {
         if (!id.find() || !task.isOwnStem(id.group(1))) {
             return Start.Author.STRANGER;
         }
-        return Long.parseLong(id.group(2)) >= task.stateSince() ? Start.Author.PREDECESSOR : Start.Author.FORMER_STATE;
+        if (Long.parseLong(id.group(2)) < task.stateSince()) {
+            return Start.Author.FORMER_STATE;
+        }
+        return topicIds.isOfAnotherTopic(partition, metadataOf(found)) ? Start.Author.OTHER_TOPIC : Start.Author.PREDECESSOR;
     }
 
-    private void warnOfStranger(Start.Author author) {
+    private void warnOfRepeats(Start.Author author) {
         boolean repeats = task.feedsStoredState() && parts.strategy().equals("EARLIEST");
-        if (author == Start.Author.STRANGER && repeats && !warned) {
-            warned = true;
+        if (!repeats || !warnedOf.add(author)) {
+            return;
+        }
+        if (author == Start.Author.OTHER_TOPIC) {
+            task.notice("feeds stored state, but begins again, because its group's offsets were committed for a topic with another id, so"
+                    + " records may count twice. To continue on a mirror, reset the group's offsets before the update.");
+        } else if (author == Start.Author.STRANGER) {
             task.notice("feeds stored state, but begins again, because another topology or program has committed its group's offsets, so records"
                     + " may count twice. Give the spout a group.id of its own, and reset that group's offsets to where it should continue.");
         }

@@ -43,9 +43,9 @@ final class Task {
         return component;
     }
 
-    /** Names a partition of this topology, in any of its versions. The brokers tell a mirror, whose offsets differ, from its source. */
-    String ownerOf(String brokers, String partition) {
-        return topologyName + "\n" + brokers + "\n" + partition;
+    /** Names a partition of this topology, in any of its versions. */
+    String ownerOf(String topicId, String partition) {
+        return topologyName + "\n" + topicId + "\n" + partition;
     }
 
     /** Reports whether the ids with a stem are this topology's. In several sites, the stem also has the name of the home. */

@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ final class Tracker {
     private final SpoutParts parts;
     private final Task task;
     private final boolean maySkip;
+    private final TopicIds topicIds;
     private final Starts starts;
     private final Committer committer;
     private final Listings listings;
@@ -46,9 +48,10 @@ final class Tracker {
         this.parts = parts;
         this.task = task;
         this.maySkip = maySkip;
-        starts = new Starts(parts, task);
+        topicIds = new TopicIds(parts, task);
+        starts = new Starts(parts, topicIds, task);
         listings = new Listings(parts.consumer);
-        committer = new Committer(parts, task);
+        committer = new Committer(parts, topicIds, task);
         stormsNanos = TimeUnit.MILLISECONDS.toNanos(parts.commitPeriodMillis());
     }
 
@@ -78,6 +81,7 @@ final class Tracker {
                 return forward(method, args);
             case "assign":
                 committer.sendAndWait(positions());
+                topicIds.follow((Collection<?>) args[0]);
                 assigning = true;
                 return forward(method, args);
             case "close":

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.offsets;
+
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeTopicsResult;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ties each commit to the id of its topic. A tool may restore a commit for a topic that was created again, or copy it to a mirror, and nothing in
+ * the records reveals that. Without an id, no ranges are written or read. java/FORMAT.md has the format.
+ */
+final class TopicIds {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicIds.class);
+    private static final String MARK = " gust-topic:";
+    private static final Pattern MARKED = Pattern.compile(MARK + "([\\w-]+)");
+    /** Brokers before 2.8 give this id to every topic. */
+    private static final String NO_ID = "AAAAAAAAAAAAAAAAAAAAAA";
+
+    private final Map<String, Object> properties;
+    private final Task task;
+    /** An id stays while its topic is assigned, because the ledgers' offsets belong to that id even if the topic is created again. */
+    private final Map<String, String> ids = new ConcurrentHashMap<>();
+    private boolean warned;
+
+    TopicIds(SpoutParts parts, Task task) {
+        this.task = task;
+        properties = new HashMap<>(parts.properties());
+        properties.keySet().removeAll(List.of("client.id", "interceptor.classes", "metric.reporters"));
+    }
+
+    /** Finds the ids of the topics that are new in an assignment. It waits for the brokers, as the spout does for the offsets. */
+    void follow(Collection<?> partitions) {
+        Set<String> topics = partitions.stream().map(partition -> ((TopicPartition) partition).topic()).collect(Collectors.toSet());
+        ids.keySet().retainAll(topics);
+        List<String> added = topics.stream().filter(topic -> !ids.containsKey(topic)).toList();
+        if (added.isEmpty() || !task.feedsState()) {
+            return;
+        }
+        Map<String, String> found = find(added);
+        added.forEach(topic -> ids.put(topic, found.getOrDefault(topic, NO_ID)));
+        if (ids.containsValue(NO_ID) && !warned) {
+            warned = true;
+            task.notice("has not got the ids of its topics, so the records that are finished beyond an open one count twice after a restart."
+                    + " Use kafka-clients and brokers of release 2.8 or later.");
+        }
+    }
+
+    private Map<String, String> find(List<String> topics) {
+        try {
+            return describe(topics);
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
+        } catch (ExecutionException | ReflectiveOperationException | RuntimeException | LinkageError e) {
+            LOG.warn("Spout {} cannot get the ids of the topics {}", task.component(), topics, e);
+            return Map.of();
+        }
+    }
+
+    private Map<String, String> describe(List<String> topics) throws ExecutionException, InterruptedException, ReflectiveOperationException {
+        Method topicId = TopicDescription.class.getMethod("topicId"); // Clients before 2.8 lack it, and so open no connection.
+        Map<String, String> found = new HashMap<>();
+        try (Admin admin = Admin.create(properties)) {
+            Future<?> answer = (Future<?>) allDescriptions().invoke(admin.describeTopics(topics));
+            for (Map.Entry<?, ?> topic : ((Map<?, ?>) answer.get()).entrySet()) {
+                found.put((String) topic.getKey(), topicId.invoke(topic.getValue()).toString());
+            }
+        }
+        return found;
+    }
+
+    /** Release 3.1 has renamed the method. */
+    private static Method allDescriptions() throws NoSuchMethodException {
+        try {
+            return DescribeTopicsResult.class.getMethod("allTopicNames");
+        } catch (NoSuchMethodException e) {
+            return DescribeTopicsResult.class.getMethod("all");
+        }
+    }
+
+    private String idOf(TopicPartition partition) {
+        return ids.getOrDefault(partition.topic(), NO_ID);
+    }
+
+    /** Returns the text to append to Storm's metadata. */
+    String encode(TopicPartition partition, Position position) {
+        String id = idOf(partition);
+        return id.equals(NO_ID) ? "" : MARK + id + position.encode(task.ownerOf(id, partition.toString()));
+    }
+
+    /** Reads a commit. Its ranges count only if they were written for the topic's present id. */
+    Position decode(TopicPartition partition, long offset, String metadata) {
+        return Position.decode(task.ownerOf(idOf(partition), partition.toString()), offset, metadata);
+    }
+
+    /** Reports whether a commit names an id that the topic is not known to have. */
+    boolean isOfAnotherTopic(TopicPartition partition, String metadata) {
+        Matcher marked = MARKED.matcher(metadata);
+        return marked.find() && !marked.group(1).equals(idOf(partition));
+    }
+}
