@@ -49,13 +49,20 @@ func startBroker(t *testing.T) *kafkatest.Broker {
 func startWords(t *testing.T) *words {
 	t.Helper()
 	kafkatest.Need(t)
+	return startWordsOn(t, testbed.Gust(t), supervisors()...)
+}
+
+// startWordsOn uses one binary for the daemons and the commands.
+func startWordsOn(t *testing.T, binary string, names ...string) *words {
+	t.Helper()
+	kafkatest.Need(t)
 	o := gustcluster.Options{
-		Dir: t.TempDir(), JVMs: 3, Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
+		Dir: t.TempDir(), Binary: binary, JVMs: 3, Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
 		More: []string{
 			`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false", "gust.update.healthy.secs: 1",
 		},
 	}
-	for _, name := range supervisors() {
+	for _, name := range names {
 		memory, err := os.MkdirTemp("/dev/shm", "gust-machine-") //nolint:usetesting // it must be on a tmpfs
 		testbed.Must(t, err)
 		t.Cleanup(func() { testbed.Must(t, os.RemoveAll(memory)) })
@@ -67,7 +74,6 @@ func startWords(t *testing.T) *words {
 	t.Cleanup(cancel)
 	jar, err := kafkawords.BuildJar(ctx, t.TempDir())
 	testbed.Must(t, err)
-	binary := testbed.Gust(t)
 	home := testbed.Need(t, testbed.Home)
 	job := &kafkawords.Job{Name: "words", Jar: jar, Out: t.TempDir(), Broker: startBroker(t)}
 	job.Gust = func(ctx context.Context, args ...string) (string, error) {

@@ -7,6 +7,8 @@
 package kafka
 
 import (
+	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,7 +21,10 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
-const unknownConnector = "anUnknownConnectorRunsAsOnStorm"
+const (
+	unknownConnector = "anUnknownConnectorRunsAsOnStorm"
+	gapForRelease    = "leaveAGapForTheLastRelease"
+)
 
 // scenarios returns the names of the scenarios for a recognized connector.
 func scenarios(t *testing.T) (names []string) {
@@ -32,7 +37,7 @@ func scenarios(t *testing.T) (names []string) {
 	if !slices.Contains(names, unknownConnector) {
 		t.Fatalf("the scenarios are %q", names)
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == unknownConnector })
+	return slices.DeleteFunc(names, func(name string) bool { return name == unknownConnector || name == gapForRelease })
 }
 
 func TestTheSpoutRecordByRecord(t *testing.T) {
@@ -46,6 +51,26 @@ func TestTheSpoutRecordByRecord(t *testing.T) {
 			connector := testbed.Need(t, func() (string, error) { return testbed.Find("", "build/kafka-spouts/"+release, "", "make kafka-older") })
 			runScenarios(t, broker, connector, names...)
 		})
+	}
+}
+
+// TestTheLastReleaseContinuesFromTheOffsets gives the workers of the last release a commit with a topic's id and a finished range.
+func TestTheLastReleaseContinuesFromTheOffsets(t *testing.T) {
+	w := startWordsOn(t, testbed.Need(t, testbed.Released), "one")
+	runScenarios(t, w.Broker, filepath.Join(w.Broker.Jars, "spout"), gapForRelease)
+	w.Name = "released"
+	w.submit("words.spouts=1")
+	counts := map[string]int64{}
+	w.await("the last three records", func() bool {
+		samples, err := w.Samples(w.ctx)
+		testbed.Must(t, err)
+		for _, sample := range samples {
+			maps.Copy(counts, sample.Counts)
+		}
+		return len(counts) >= 3
+	})
+	if got, want := fmt.Sprint(counts), "map[7:1 8:1 9:1]"; got != want {
+		t.Errorf("the counts are %s, want %s", got, want)
 	}
 }
 

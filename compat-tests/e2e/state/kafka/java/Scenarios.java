@@ -79,6 +79,14 @@ public final class Scenarios {
         expect(List.of("31"), topic.update().finish("31"));
     }
 
+    /** A test with a cluster continues from this commit. */
+    static void leaveAGapForTheLastRelease() throws Exception {
+        Topic topic = new Topic("released", Map.of());
+        topic.write(Topic.numbers(0, 10));
+        topic.submit().finish("9", "7"::equals);
+        expect(true, topic.committed().metadata().contains("8-10@"));
+    }
+
     static void earliestIgnoresOffsetsThatHaveNotFedTheState() throws Exception {
         expect(Topic.numbers(0, 31), withAGap().start("EARLIEST", "words-3-300", Topic.continuedSince(200, "EARLIEST", "LATEST")).finish("30"));
         Topic topic = new Topic(30);

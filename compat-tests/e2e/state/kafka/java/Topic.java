@@ -31,12 +31,18 @@ final class Topic {
     static final Map<String, Object> UPDATE = continued("EARLIEST", "LATEST");
     private static final Admin ADMIN = Admin.create(Map.of("bootstrap.servers", BROKERS));
 
-    final String name = UUID.randomUUID().toString();
-    private final TopicPartition partition = new TopicPartition(name, 0);
+    final String name;
+    private final TopicPartition partition;
     private int updates;
 
-    Topic(Map<String, String> settings) throws Exception {
+    Topic(String name, Map<String, String> settings) throws Exception {
+        this.name = name;
+        partition = new TopicPartition(name, 0);
         create(settings);
+    }
+
+    Topic(Map<String, String> settings) throws Exception {
+        this(UUID.randomUUID().toString(), settings);
     }
 
     /** Creates a topic with the records "0", "1" and so on. */
