@@ -31,7 +31,7 @@ func (c *Consumer) keepCommitting(ctx context.Context) {
 	for clock.Wait(ctx, cmp.Or(c.config.CommitEvery, commitEvery)) == nil {
 		if time.Since(renewed) >= renewEvery {
 			renewed = time.Now()
-			clear(sent)
+			c.renew(ctx, sent)
 		}
 		if err := c.commitChanged(ctx, sent); err != nil && ctx.Err() == nil && time.Now().After(due) {
 			due = time.Now().Add(remindEvery)
@@ -43,6 +43,21 @@ func (c *Consumer) keepCommitting(ctx context.Context) {
 	if err := c.commitChanged(last, sent); err != nil {
 		c.config.Warn(err)
 	}
+}
+
+// renew makes the next commit repeat the positions in sent. If the group cannot be asked, the next renewal is soon enough.
+func (c *Consumer) renew(ctx context.Context, sent map[Partition]Position) {
+	if stored, err := Committed(ctx, c.Client, c.config.Group, slices.Collect(maps.Keys(sent))); err == nil {
+		forgetUnlessReset(sent, stored)
+	}
+}
+
+// forgetUnlessReset leaves in sent only the partitions for which an operator has stored another offset, so that no renewal undoes that.
+func forgetUnlessReset(sent, stored map[Partition]Position) {
+	maps.DeleteFunc(sent, func(p Partition, own Position) bool {
+		at, exists := stored[p]
+		return !exists || at.Next == own.Next
+	})
 }
 
 func (c *Consumer) allQueues() map[Partition]*Queue {
