@@ -6,4 +6,8 @@
 // The partitions are divided among the spout's tasks. A task emits a tuple for each record of a committed transaction, emits failed tuples
 // again after a growing delay, and every 100 ms commits to a consumer group the offset before which all tuples are acked. After a crash it
 // continues from there. The topology needs ackers, or each tuple counts as acked when it is emitted.
+//
+// An update, a rollback, and a rebalance or kill with a wait repeat no record if all tuples are acked by the end of their pause. Otherwise
+// the spout repeats each partition from its oldest record without an ack, which is at most Config.MaxUncommitted records. It does so after
+// a crash too, and when its worker migrates, because it does not pause for a migration.
 package kafkaspout

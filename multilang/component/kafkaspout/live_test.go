@@ -113,7 +113,7 @@ func TestSpout(t *testing.T) {
 	t.Cleanup(broker.Close)
 	for name, test := range map[string]func(*fixture){
 		"replays": replays, "latest": latest, "removed": removed, "retries": givesUp, "blocked": blocked, "worker": inAWorker,
-		"recreated": recreated, "unstable": unstable, "tombstones": tombstones,
+		"recreated": recreated, "unstable": unstable, "tombstones": tombstones, "orderly": orderlyStop, "unstored": unstored,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -142,6 +142,32 @@ func replays(f *fixture) {
 	}
 	k.expect("e", "f")
 	f.awaitOffset(4)
+}
+
+// orderlyStop closes the spout right after its last ack, as an update or a kill with a wait does.
+func orderlyStop(f *fixture) {
+	f.produce(0, "a")
+	k := startTask(f.t, f.Config)
+	k.Ack(k.expect("a")[0])
+	testbed.Must(f.t, k.Close().Errors...)
+	f.produce(0, "b")
+	startTask(f.t, f.Config).expect("b")
+}
+
+// unstored deletes the topic, so that the brokers refuse the last commit.
+func unstored(f *fixture) {
+	f.produce(0, "a")
+	k := startTask(f.t, f.Config)
+	id := k.expect("a")[0]
+	testbed.Must(f.t, f.DeleteTopic(f.t.Context(), f.Topics))
+	patient.Until(f.t, "the deletion", func() bool {
+		_, err := kafkaclient.Partitions(f.t.Context(), f.Client, []string{f.Topics})
+		return err != nil
+	})
+	k.Ack(id)
+	if got := fmt.Sprint(k.Close().Errors); !strings.Contains(got, "the position was not stored") {
+		f.t.Errorf("the errors of Close are %s", got)
+	}
 }
 
 func latest(f *fixture) {

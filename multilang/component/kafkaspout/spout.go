@@ -226,11 +226,20 @@ func (s *spout) endSession() {
 	clear(s.pending)
 }
 
+// Close returns an error if the last commit fails, because no further call of Next would report that.
 func (s *spout) Close() error {
-	if s.session != nil {
-		s.endSession()
+	if s.session == nil {
+		return nil
 	}
-	return nil
+	problems := s.session.problems
+	for len(problems) > 0 { // They are older, and could leave no room for the last one.
+		<-problems
+	}
+	s.endSession()
+	if len(problems) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the position was not stored, so the last records may count twice: %w", <-problems)
 }
 
 // retries is a heap of the failed records, with the one that is due first on top.
