@@ -29,7 +29,6 @@ const (
 	positionRateBefore = "kafka-rate released"
 
 	positionLimit = 15 * time.Minute
-	crashPhase    = "crash"
 	// backlogRecords is the backlog. Its first third warms the worker up.
 	backlogRecords = 3_000_000
 )
@@ -40,7 +39,7 @@ func kafkaPosition() Group {
 			ID: positionPlanned, Title: "words counted twice after an update, a rollback, a rebalance, a drain, and a kill with a wait",
 			Gust: positionPlanned, Unit: report.Tuples, Factor: 0.5, Target: "none",
 		},
-		{ID: positionCrash, Title: "input counted twice after kill -9 of a worker", Gust: positionCrash, Unit: report.Seconds, Factor: 1, Target: "at most 1 s"},
+		{ID: positionCrash, Title: "input counted twice after kill -9 of one of three workers", Gust: positionCrash, Unit: report.Seconds, Factor: 1, Target: "at most 1 s"},
 		{ID: positionLost, Title: "words lost in all of these", Gust: positionLost, Unit: report.Tuples, Factor: 0.5, Target: "none"},
 		{ID: positionPause, Title: "drain of a worker: longest time without a commit", Gust: positionPause, Unit: report.Seconds, Factor: 5, Target: "at most 5 s"},
 		{
@@ -69,11 +68,8 @@ func (r *Run) measurePosition(ctx context.Context) (err error) {
 	}
 	defer broker.Close()
 	if r.wantsAny(positionPlanned, positionCrash, positionLost, positionPause) {
-		for rep := range r.WorkerReps {
-			job := &kafkawords.Job{Name: fmt.Sprint("words", rep), Jar: jar, Out: filepath.Join(dir, fmt.Sprint("out", rep)), Broker: broker}
-			if err := r.operateWords(ctx, job); err != nil {
-				return err
-			}
+		if err := r.operateWords(ctx, &kafkawords.Job{Name: "words", Jar: jar, Out: filepath.Join(dir, "words"), Broker: broker}); err != nil {
+			return err
 		}
 	}
 	if !r.Wanted[positionRate] {
@@ -82,9 +78,10 @@ func (r *Run) measurePosition(ctx context.Context) (err error) {
 	return r.compareBacklogRates(ctx, &kafkawords.Job{Name: "backlog", Jar: jar, Out: filepath.Join(dir, "out"), Broker: broker})
 }
 
-// withWords starts a cluster with the fast path, as users have it. binary is that of the daemons, or "" for this build.
-func (r *Run) withWords(ctx context.Context, job *kafkawords.Job, hosts []string, binary string, do func(context.Context, *rig.Cluster) error) error {
-	shape := rig.Shape{Slots: 2, Hosts: hosts, Binary: binary, FastPath: true, Conf: []string{"gust.update.healthy.secs: 1"}}
+// withWords starts a cluster with the fast path, as users have it.
+func (r *Run) withWords(ctx context.Context, job *kafkawords.Job, shape rig.Shape, do func(context.Context, *rig.Cluster) error) error {
+	shape.Slots = 2
+	shape.FastPath = true
 	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
 		ctx, cancel := context.WithTimeout(ctx, positionLimit)
 		defer cancel()
@@ -96,40 +93,73 @@ func (r *Run) withWords(ctx context.Context, job *kafkawords.Job, hosts []string
 	})
 }
 
+// wordsStep is an operation, and the phase whose words show its errors.
+type wordsStep struct {
+	phase string
+	run   func() error
+}
+
+// operateWords uses one cluster. Wrong words are added up over all operations, because a median would hide a single loss.
 func (r *Run) operateWords(ctx context.Context, job *kafkawords.Job) error {
 	if err := job.Create(ctx); err != nil {
 		return err
 	}
-	return r.withWords(ctx, job, []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}, "", func(ctx context.Context, c *rig.Cluster) error {
+	shape := rig.Shape{Hosts: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}, Conf: []string{"gust.update.healthy.secs: 1"}}
+	return r.withWords(ctx, job, shape, func(ctx context.Context, c *rig.Cluster) error {
+		crashes := r.crashSteps(ctx, c, job)
 		stop := job.Feed(ctx)
-		if err := errors.Join(r.operate(ctx, c, job), stop()); err != nil {
+		if err := errors.Join(runWordsSteps(ctx, job, append(r.plannedSteps(ctx, c, job), crashes...)), stop()); err != nil {
 			return err
 		}
 		wrong, err := job.Compare(ctx)
 		if err != nil {
 			return err
 		}
+		r.Say("%s: the wrong counts are %+v", positionPlanned, wrong)
 		var all kafkawords.Errors
 		for _, found := range wrong {
 			all.Twice += found.Twice
 			all.Lost += found.Lost
 		}
-		r.Say("%s: the wrong counts are %+v", positionPlanned, wrong)
-		r.Samples.Add(positionPlanned, float64(all.Twice-wrong[crashPhase].Twice))
-		r.Samples.Add(positionCrash, float64(wrong[crashPhase].Twice)/(kafkawords.Rate*kafkawords.WordsPerRecord))
+		for _, crash := range crashes {
+			twice := wrong[crash.phase].Twice
+			all.Twice -= twice
+			r.Samples.Add(positionCrash, float64(twice)/(kafkawords.Rate*kafkawords.WordsPerRecord))
+		}
+		r.Samples.Add(positionPlanned, float64(all.Twice))
 		r.Samples.Add(positionLost, float64(all.Lost))
 		return nil
 	})
 }
 
-// operate runs each operation in a phase of its own. After each, the topology catches up and runs steadily for a moment.
-func (r *Run) operate(ctx context.Context, c *rig.Cluster, job *kafkawords.Job) error {
-	submit := func() error {
-		_, err := job.Submit(ctx, "topology.workers=2", "words.strategy=EARLIEST")
-		return err
+// runWordsSteps lets the topology run steadily with the words of a phase before its operation, and catch up after it.
+func runWordsSteps(ctx context.Context, job *kafkawords.Job, steps []wordsStep) error {
+	for _, step := range steps {
+		job.Begin(step.phase)
+		err := pause(ctx, 2*steadyFor)
+		if err == nil {
+			err = step.run()
+		}
+		if err == nil {
+			err = job.AwaitCommitted(ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", step.phase, err)
+		}
+	}
+	return nil
+}
+
+// plannedSteps operate two workers. The last step submits three, so that most spouts survive a crash.
+func (r *Run) plannedSteps(ctx context.Context, c *rig.Cluster, job *kafkawords.Job) []wordsStep {
+	submit := func(workers int) func() error {
+		return func() error {
+			_, err := job.Submit(ctx, fmt.Sprint("topology.workers=", workers), fmt.Sprint("words.spouts=", workers), "words.strategy=EARLIEST")
+			return err
+		}
 	}
 	withWait := func(workers int, args ...string) error {
-		if err := c.Command(ctx, append(args, job.Name, "-w", "5")...); err != nil {
+		if err := c.Command(ctx, append(args, "-w", "5")...); err != nil {
 			return err
 		}
 		return testbed.Await(ctx, "the end of the wait", 100*time.Millisecond, func() (bool, error) {
@@ -137,27 +167,39 @@ func (r *Run) operate(ctx context.Context, c *rig.Cluster, job *kafkawords.Job) 
 			return len(running) == workers, err
 		})
 	}
-	for _, step := range []struct {
-		phase string
-		run   func() error
-	}{
-		{"submit", submit},
-		{"update", submit},
-		{"rollback", func() error { return c.Command(ctx, "rollback", job.Name, "--to", "1") }},
-		{"drain", func() error { return r.drainWords(ctx, c, job) }},
-		{"rebalance", func() error { return withWait(1, "storm", "rebalance", "-n", "1") }},
-		{"kill", func() error { return errors.Join(withWait(0, "storm", "kill"), submit()) }},
-		{crashPhase, func() error { return killAWorker(ctx, c) }},
-	} {
-		job.Begin(step.phase)
-		if err := errors.Join(pause(ctx, steadyFor), step.run(), job.AwaitCommitted(ctx), pause(ctx, 5*steadyFor)); err != nil {
-			return fmt.Errorf("%s: %w", step.phase, err)
-		}
+	if !r.wantsAny(positionPlanned, positionLost, positionPause) {
+		return []wordsStep{{"submit", submit(3)}}
 	}
-	return nil
+	steps := []wordsStep{
+		{"submit", submit(2)},
+		{"update", submit(2)},
+		{"rollback", func() error { return c.Command(ctx, "rollback", job.Name, "--to", "1") }},
+	}
+	for rep := range r.WorkerReps {
+		steps = append(steps, wordsStep{fmt.Sprint("drain", rep), func() error { return r.drainWords(ctx, c, job) }})
+	}
+	killAndSubmit := func() error {
+		if err := withWait(0, "storm", "kill", job.Name); err != nil {
+			return err
+		}
+		return submit(3)()
+	}
+	rebalance := func() error { return withWait(1, "storm", "rebalance", job.Name, "-n", "1") }
+	return append(steps, wordsStep{"rebalance", rebalance}, wordsStep{"kill", killAndSubmit})
 }
 
-func killAWorker(ctx context.Context, c *rig.Cluster) error {
+func (r *Run) crashSteps(ctx context.Context, c *rig.Cluster, job *kafkawords.Job) (steps []wordsStep) {
+	if !r.wantsAny(positionCrash, positionLost) {
+		return nil
+	}
+	for rep := range r.WorkerReps {
+		steps = append(steps, wordsStep{fmt.Sprint("crash", rep), func() error { return killAWorker(ctx, c, job) }})
+	}
+	return steps
+}
+
+// killAWorker kills the worker with the lowest pid, and so normally each in turn. It returns when the topology has recovered.
+func killAWorker(ctx context.Context, c *rig.Cluster, job *kafkawords.Job) error {
 	running, err := c.RunningWorkers()
 	if err != nil {
 		return err
@@ -165,7 +207,10 @@ func killAWorker(ctx context.Context, c *rig.Cluster) error {
 	if len(running) == 0 {
 		return errors.New("no worker runs")
 	}
-	return errors.Join(running[0].Kill(), pause(ctx, steadyFor))
+	if err := errors.Join(running[0].Kill(), pause(ctx, steadyFor)); err != nil {
+		return err
+	}
+	return job.AwaitCommitted(ctx)
 }
 
 // drainWords drains the machine of a worker. Offsets follow the acks within 0.1 s, so their pause stands for the pause of the acks.
@@ -176,7 +221,13 @@ func (r *Run) drainWords(ctx context.Context, c *rig.Cluster, job *kafkawords.Jo
 	}
 	host := c.HostOf(running[0])
 	drained := make(chan error, 1)
-	go func() { drained <- errors.Join(c.Command(ctx, "drain", host), job.AwaitCommitted(ctx)) }()
+	go func() {
+		err := c.Command(ctx, "drain", host)
+		if err == nil {
+			err = job.AwaitCommitted(ctx)
+		}
+		drained <- err
+	}()
 	var longest time.Duration
 	var last int64
 	for advanced := time.Now(); len(drained) == 0 && pause(ctx, 20*time.Millisecond) == nil; {
@@ -205,7 +256,9 @@ func (r *Run) compareBacklogRates(ctx context.Context, job *kafkawords.Job) erro
 	}
 	for range r.WorkerReps {
 		for series, binary := range map[string]string{positionRate: "", positionRateBefore: released} {
-			err := r.withWords(ctx, job, nil, binary, func(ctx context.Context, _ *rig.Cluster) error { return r.readBacklog(ctx, job, series) })
+			// A new cluster would build its class-data archive during the measurement.
+			shape := rig.Shape{Binary: binary, Conf: []string{"gust.worker.cds.enabled: false"}}
+			err := r.withWords(ctx, job, shape, func(ctx context.Context, _ *rig.Cluster) error { return r.readBacklog(ctx, job, series) })
 			if err != nil {
 				return fmt.Errorf("%s: %w", series, err)
 			}
