@@ -115,6 +115,18 @@ func TestKafkaSpoutsPauseAroundASwitch(t *testing.T) {
 	}
 }
 
+func TestOtherSpoutsDoNotPause(t *testing.T) {
+	t.Parallel()
+	p, wc := newPausingParts(t, monitor.PauseReport{})
+	wc.Code.User.Spouts["lines"].SpoutObject.SerializedJava = []byte("Sentences")
+	if _, err := p.migrator.Move(t.Context(), move.Request{Topology: "wc", Task: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(p.steps); got != "[switch]" {
+		t.Errorf("the steps are %s, want [switch]", got)
+	}
+}
+
 func TestALeaderEndsThePauseOfItsPredecessor(t *testing.T) {
 	t.Parallel()
 	p, wc := newPausingParts(t, monitor.PauseReport{})
