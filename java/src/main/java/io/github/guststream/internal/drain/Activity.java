@@ -3,18 +3,24 @@
 package io.github.guststream.internal.drain;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.storm.Config;
 import org.apache.storm.daemon.worker.WorkerState;
+import org.apache.storm.messaging.IConnection;
 import org.apache.storm.spout.CheckpointSpout;
 import org.apache.storm.utils.JCQueue;
 import org.apache.storm.utils.ObjectReader;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Tells whether a worker still has tuples that no spout tracks. */
+/** Tells whether a worker still has tuples that no spout tracks, and whether it is connected to its peers. */
 record Activity(WorkerState state) {
+    private static final Logger LOG = LoggerFactory.getLogger(Activity.class);
+
     /** Takes the worker from a callback that has captured it. It returns null if this is another callback. */
     static Activity of(Runnable callback) {
         for (Field captured : callback.getClass().getDeclaredFields()) {
@@ -51,6 +57,25 @@ record Activity(WorkerState state) {
     /** Reports whether the worker sends nothing to the slot that a migration leaves, and is connected to all its peers. */
     boolean hasFollowed(Migration migration) {
         return state.getCachedNodeToPortSocket().get().keySet().stream().noneMatch(migration::leaves) && state.areAllConnectionsReady();
+    }
+
+    /** Reports whether the worker is connected to all its peers, and lets it connect again to the others. */
+    boolean reachesPeers() {
+        List<IConnection> broken = state.getCachedNodeToPortSocket().get().values().stream().filter(peer -> !WorkerState.isConnectionReady(peer)).toList();
+        broken.forEach(Activity::reconnect);
+        return broken.isEmpty();
+    }
+
+    /** Storm's client begins to reconnect only when it has something to send, or after 30 s. The call does not wait. */
+    private static void reconnect(IConnection connection) {
+        try {
+            Method prompt = connection.getClass().getDeclaredMethod("getConnectedChannel");
+            if (prompt.trySetAccessible()) {
+                prompt.invoke(connection);
+            }
+        } catch (ReflectiveOperationException e) {
+            LOG.debug("The connection {} must reconnect by itself", connection, e);
+        }
     }
 
     private boolean hasCheckpoints() {

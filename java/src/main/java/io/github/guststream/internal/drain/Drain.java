@@ -173,6 +173,11 @@ public final class Drain {
         return migration != null && migration.hasSwitched() && last != null && migration.leaves(last.node(), last.port());
     }
 
+    boolean reachesPeers() {
+        Activity worker = activity;
+        return worker == null || worker.reachesPeers();
+    }
+
     /** Reports whether a component has had an error under this topology id. */
     synchronized boolean hasError(String component) {
         return topologyId != null && cluster.lastError(topologyId, component) != null;

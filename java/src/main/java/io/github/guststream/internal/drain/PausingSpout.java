@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.storm.Config;
 import org.apache.storm.spout.CheckpointSpout;
 import org.apache.storm.spout.ISpout;
 import org.apache.storm.spout.SpoutOutputCollector;
@@ -14,7 +15,7 @@ import org.apache.storm.task.TopologyContext;
 
 /**
  * Deactivates a user's spout during a drain, and counts its pending tuples. For a migration it only withholds {@code nextTuple}, because some
- * subclasses of the Kafka spout take a deactivation for a shutdown.
+ * subclasses of the Kafka spout take a deactivation for a shutdown. It does the same during a {@link PeerWait}.
  */
 final class PausingSpout extends ForwardingSpout {
     /** A multi-site topology has this spout, whose tasks run in the gateways. */
@@ -29,6 +30,7 @@ final class PausingSpout extends ForwardingSpout {
     /** It is null unless gust stores the spout's position. */
     private final StoresPosition position;
     private Thread executor;
+    private PeerWait peers;
     private boolean paused;
     /** Storm itself has deactivated the spout, and so does not call {@code nextTuple}. */
     private boolean inactive;
@@ -95,6 +97,8 @@ final class PausingSpout extends ForwardingSpout {
             }
         });
         pausesForMigrations = position != null && position.pausesForMigrations();
+        long timeoutSeconds = conf.get(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS) instanceof Number seconds ? seconds.longValue() : 0;
+        peers = new PeerWait(drain::reachesPeers, TimeUnit.SECONDS.toNanos(timeoutSeconds), System.nanoTime());
         drain.spouts.add(this);
     }
 
@@ -124,6 +128,10 @@ final class PausingSpout extends ForwardingSpout {
             return;
         }
         resume();
+        if (pausesForMigrations && peers.holds(System.nanoTime())) {
+            position.commitIfDue();
+            return;
+        }
         spout.nextTuple();
     }
 
