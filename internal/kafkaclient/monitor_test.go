@@ -15,7 +15,8 @@ func TestARenewalLeavesAResetAlone(t *testing.T) {
 	reset := Partition{Topic: "reset"}
 	sent := map[Partition]Position{unchanged: {Next: 9}, reset: {Next: 9}, {Topic: "expired"}: {Next: 9}}
 	forgetUnlessReset(sent, map[Partition]Position{unchanged: {Next: 9}, reset: {Next: 2}})
-	if got, want := fmt.Sprint(sent), fmt.Sprint(map[Partition]Position{reset: {Next: 9}}); got != want {
+	want := fmt.Sprint(map[Partition]Position{reset: {Next: 9}})
+	if got := fmt.Sprint(sent); got != want {
 		t.Errorf("%s are not renewed, want %s", got, want)
 	}
 }

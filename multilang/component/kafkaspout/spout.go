@@ -232,8 +232,8 @@ func (s *spout) Close() error {
 		return nil
 	}
 	problems := s.session.problems
-	for len(problems) > 0 { // They are older, and could leave no room for the last one.
-		<-problems
+	for len(problems) > 0 {
+		<-problems //nolint:errcheck // An older problem could leave no room for the last one.
 	}
 	s.endSession()
 	if len(problems) == 0 {

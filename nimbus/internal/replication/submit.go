@@ -184,12 +184,19 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replac
 		return err
 	}
 	notePositions(c, before)
-	if len(drop) > 0 {
-		slices.Sort(drop)
-		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))
-		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
-	}
+	rc.orderDrop(c, drop, tasks)
 	return nil
+}
+
+// orderDrop notes in the conf that the states of some components are to be dropped.
+func (rc *Controller) orderDrop(c *model.Code, components []string, tasks map[string]int32) {
+	if len(components) == 0 {
+		return
+	}
+	slices.Sort(components)
+	name := c.Conf.String(config.TopologyName, "")
+	rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", components))
+	c.Conf[config.GustStateDrop] = dropEntries(components, tasks)
 }
 
 // isRenamed reports whether a state belongs to a component that has a new name, or to the second replica of such an operator.

@@ -69,7 +69,7 @@ func (s *ids) Next(out *component.SpoutOutput) error {
 		return out.Emit(id, id)
 	}
 	if wait := time.Until(s.due); wait > 0 {
-		time.Sleep(min(wait, idlePause))
+		time.Sleep(min(wait, idlePause)) //nolint:forbidigo // Next has no context, and nothing waits for this pause.
 		return nil
 	}
 	s.due = time.Now().Add(emitInterval)

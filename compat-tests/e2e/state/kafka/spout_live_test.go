@@ -69,7 +69,8 @@ func TestTheLastReleaseContinuesFromTheOffsets(t *testing.T) {
 		}
 		return len(counts) >= 3
 	})
-	if got, want := fmt.Sprint(counts), "map[7:1 8:1 9:1]"; got != want {
+	const want = "map[7:1 8:1 9:1]"
+	if got := fmt.Sprint(counts); got != want {
 		t.Errorf("the counts are %s, want %s", got, want)
 	}
 }
