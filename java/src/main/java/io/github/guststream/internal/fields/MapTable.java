@@ -47,8 +47,7 @@ final class MapTable {
     /** The key and the slot of the last hit, which is usually put next too. */
     private Object foundKey = NO_KEY;
     private Slot found;
-    /** The key that a scan has just yielded without loading its entry, and that scan. */
-    private Object passingKey = NO_KEY;
+    /** The last scan that has yielded a key without loading its entry, or null. It may have loaded that entry or moved on since. */
     private Scan passing;
     /** It is null until {@link #mirroredKeys} is called. */
     private ConcurrentHashMap.KeySetView<Object, Boolean> mirror;
@@ -178,8 +177,8 @@ final class MapTable {
         if (key == foundKey && found.isOnHeap()) {
             return found;
         }
-        Scan scan = key == passingKey ? passing : null;
-        passingKey = NO_KEY;
+        Scan scan = passing != null && passing.isAtUnloaded(key) ? passing : null;
+        passing = null;
         Slot slot = find(key, scan);
         if (slot != null) {
             remember(key, slot);
@@ -195,7 +194,7 @@ final class MapTable {
         }
     }
 
-    /** The scan is the one that has just come to the key, or null. The caller holds the lock. */
+    /** The scan is null, or has just come to the key and has not loaded it. The caller holds the lock. */
     Slot find(Object key, Scan scan) {
         Slot slot = cache.get(key, scan);
         if (slot != null) {
@@ -266,7 +265,6 @@ final class MapTable {
     /** Records that a scan gives the bolt a key. Its slot is null unless it has been loaded. The caller holds the lock. */
     void handOutKey(Object key, Slot slot, Scan scan) {
         if (slot == null) {
-            passingKey = key;
             passing = scan;
             return;
         }
@@ -425,7 +423,6 @@ final class MapTable {
     synchronized void shrink() {
         if (isKeptByKey()) {
             cache.shrink();
-            passingKey = NO_KEY;
             passing = null;
         }
     }

@@ -86,6 +86,11 @@ final class Scan {
         return key;
     }
 
+    /** Reports whether an object is the present key, and this scan has no slot for it. */
+    boolean isAtUnloaded(Object candidate) {
+        return slot == null && candidate == key;
+    }
+
     /** Must follow {@link #advance} at once. */
     Slot slot() {
         if (slot == null) {

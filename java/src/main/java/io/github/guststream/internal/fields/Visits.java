@@ -26,7 +26,7 @@ final class Visits {
         slots.add(slot);
     }
 
-    /** The scan is the one that has just come to the key, or null. */
+    /** The scan is null, or has just come to the key and has not loaded it. */
     Slot get(Object key, Scan scan) {
         boolean cannotHaveIt = scan != null && scan == sole;
         if (cannotHaveIt || slots.isEmpty()) {

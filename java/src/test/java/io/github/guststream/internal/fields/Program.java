@@ -40,6 +40,9 @@ record Program(String name, String map, Value value, Habit habit, List<String> s
             "int n = 0; for (String key : m.keySet()) n += key.hashCode(); say(\"\" + n);",
             "if (a.endsWith(\"3\")) m.values().forEach(v -> change(v));",
             "if (a.endsWith(\"5\")) m.entrySet().removeIf(e -> read(e.getValue()) % 7 == 3);",
+            "if (a.endsWith(\"9\")) { List<String> passed = new ArrayList<>(); m.forEach((key, v) -> { change(v); passed.add(key);"
+                    + " if (passed.size() == 2) { for (String k : passed) change(m.get(k)); passed.clear(); } });"
+                    + " for (String k : passed) change(m.get(k)); }",
             "if (a.endsWith(\"7\")) { V v = at(b); long n = 0; for (V each : m.values()) n += read(each); change(v); say(\"\" + n); }");
     private static final String PART_ACROSS_A_SCAN = "if (a.endsWith(\"7\")) { List<String> l = at(b).items; for (V v : m.values()) v.n++; l.add(a); }";
 

@@ -144,6 +144,25 @@ class ScansTest {
         assertSame(cached, bolt.totals.get(0));
     }
 
+    /** A third of the entries are in the cache, so that some of them follow one that the scan has loaded. */
+    @Test
+    void aKeyThatAScanHasPassedStillLeadsToItsValue() {
+        filled(0);
+        Scanner bolt = start(0);
+        task.commit(() -> IntStream.range(0, MANY / 3).forEach(key -> bolt.totals.get(3 * key)));
+        List<Integer> waiting = new ArrayList<>();
+        task.commit(() -> bolt.totals.forEach((key, total) -> {
+            total[0]++;
+            if (waiting.isEmpty()) {
+                waiting.add(key);
+            } else {
+                bolt.totals.get(waiting.remove(0))[0]++;
+            }
+        }));
+        assertEquals(2 * MANY + MANY / 2, bolt.sum());
+        assertEquals(2 * MANY + MANY / 2, start(0).sum());
+    }
+
     @Test
     void theMapsOfAWorkerShareTheRoom() {
         ScanRoom room = new ScanRoom(1000, () -> Long.MAX_VALUE);
