@@ -106,7 +106,7 @@ final class Flusher {
         if (followed.size() > 2L * cache.resident.size()) {
             followed.removeIf(Slot::isRemoved);
         }
-        for (int left = Math.min(comparisons, followed.size()); left > 0; left--) {
+        for (int left = Math.min(comparisons, followed.size()); left > 0 && isNeeded(); left--) {
             Slot slot = followed.remove();
             if (!slot.isRemoved()) {
                 followed.add(slot);
@@ -134,10 +134,20 @@ final class Flusher {
         return all == 0 ? 1 : (double) repeated / all;
     }
 
+    /**
+     * A map with an obstacle evicts nothing more, and this commit or the next one puts it into the snapshot. Its remaining entries need no encoding. If
+     * its values refer to each other, each of these encodings would contain all of them.
+     */
+    private boolean isNeeded() {
+        return table.obstacle() == null;
+    }
+
     private void writeDirty() {
         forgetParts();
         for (Slot slot : dirty) {
-            if (slot.isRemoved()) {
+            if (!isNeeded()) {
+                return;
+            } else if (slot.isRemoved()) {
                 continue;
             }
             boolean mayBeBlind = slot.place == Slot.RESIDENT && retained.isEmpty() && !scanned;

@@ -257,6 +257,26 @@ class StoredMapTest {
                 .join()), "the thread gauge");
     }
 
+    static class Node {
+        Node next;
+    }
+
+    @Test
+    void valuesThatReferToEachOtherAreNotEncodedOnceForEachEntry() {
+        Task task = new Task("map");
+        Holder bolt = task.start(new Holder());
+        List<Node> ring = Stream.generate(Node::new).limit(100).toList();
+        task.commit(() -> IntStream.range(0, ring.size()).forEach(i -> {
+            ring.get(i).next = ring.get((i + 1) % ring.size());
+            bolt.map.put(i, ring.get(i));
+        }));
+        assertEquals(1, task.store.puts(), "the entries that the first commit has encoded");
+        Holder next = task.start(new Holder());
+        assertEquals(1, task.store.puts(), "the entries that the restart has encoded");
+        assertEquals("snapshot, because " + SharedValues.REASON, task.how("map"));
+        IntStream.range(0, ring.size()).forEach(i -> assertSame(next.map.get((i + 1) % ring.size()), ((Node) next.map.get(i)).next));
+    }
+
     /** Copies the entries, as a bolt does to sort them, and reads them again after it has changed the map. */
     private static Map<Object, Object> readAfter(Map<Object, Object> map, BiConsumer<Map<Object, Object>, List<Map.Entry<Object, Object>>> change) {
         IntStream.range(0, 100).forEach(i -> map.put(i, i));
