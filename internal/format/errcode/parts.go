@@ -43,8 +43,9 @@ func WithoutSearchTime(status string) string {
 	return before + strings.TrimLeft(rest, "0123456789")
 }
 
-// AddsReason reports whether a worker's description of how it keeps a field gives a reason with which the known one does not end.
+// AddsReason reports whether a worker's description of how it keeps a field gives a reason that the known one lacks.
+// The known one may go on with remarks, each of which begins with a semicolon.
 func AddsReason(how, known string) bool {
 	_, reason, found := strings.Cut(how, ", because ")
-	return found && !strings.HasSuffix(known, reason)
+	return found && !strings.Contains(known+";", reason+";")
 }

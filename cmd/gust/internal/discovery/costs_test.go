@@ -38,3 +38,15 @@ func TestTheWorkerSaysWhatKeepsValuesOnTheHeap(t *testing.T) {
 	r.Components["count"].addCost(fieldstate.Field{Path: "m", Map: 1, How: how, Cost: fieldstate.Cost{Size: 1}})
 	wantText(t, r, "that task keeps it as a "+how)
 }
+
+func TestTheWorkerDoesNotRepeatAReasonThatARemarkFollows(t *testing.T) {
+	t.Parallel()
+	const cause = "one holds a Sketch, which is not plain data"
+	const how = "map, whose values stay on the heap, because " + cause
+	const reason = "it is a plain HashMap of mutable values, which stay on the heap: " + cause + "; commits call Sketch.writeObject"
+	r := Report{Components: map[string]*Component{"count": {Fields: []Field{{Path: "m", How: "tracked map", Reason: reason}}}}}
+	r.Components["count"].addCost(fieldstate.Field{Path: "m", Map: 1, How: how, Cost: fieldstate.Cost{Size: 1}})
+	if slices.Contains(r.Lines(), "  that task keeps it as a "+how) {
+		t.Errorf("%q gives the reason twice", r.Lines())
+	}
+}

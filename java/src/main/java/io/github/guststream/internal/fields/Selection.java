@@ -96,9 +96,14 @@ final class Selection {
     private static String pin(Finding finding) {
         return switch (finding.how()) {
             case COMPACT_MAP, TRACKED_MAP, SHARED_MAP -> null;
-            case PINNED_MAP -> finding.reason().substring(finding.reason().indexOf(": ") + 2);
+            case PINNED_MAP -> causeIn(finding.reason());
             default -> "it is a statistic that was stored earlier; name it in " + FieldSettings.KEY;
         };
+    }
+
+    /** The cause follows a colon. Each remark after it begins with a semicolon. */
+    private static String causeIn(String reason) {
+        return reason.substring(reason.indexOf(": ") + 2).split("; ", 2)[0];
     }
 
     /** Must be called before the spout is opened. */

@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.github.guststream.internal.analysis.Finding;
+import io.github.guststream.internal.codec.PlainData;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -86,6 +90,28 @@ class SelectionTest {
         Count bolt = new Count();
         bolt.other = List.of(bolt.counts);
         assertNotNull(choose(bolt, "counts").get(0).obstacle());
+    }
+
+    static class Sketch implements Serializable {
+        int count;
+
+        private void writeObject(ObjectOutputStream out) throws IOException {
+            out.defaultWriteObject();
+        }
+    }
+
+    static class Sketches extends Task.Bolt {
+        Map<String, Sketch> sketches = new HashMap<>();
+
+        @Override
+        public void execute(Tuple tuple) {
+            sketches.computeIfAbsent(tuple.getString(0), key -> new Sketch()).count++;
+        }
+    }
+
+    @Test
+    void aRemarkOfTheAnalysisIsNoReasonForValuesToStay() {
+        assertEquals("one holds " + PlainData.describe(Sketch.class.getName()), choose(new Sketches(), "sketches").get(0).pin());
     }
 
     static class Door {
