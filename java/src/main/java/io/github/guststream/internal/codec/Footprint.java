@@ -2,7 +2,6 @@
 
 package io.github.guststream.internal.codec;
 
-import java.lang.reflect.Array;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -36,9 +35,24 @@ public final class Footprint {
         return unlisted;
     }
 
-    /** Returns the estimated heap, without the characters of strings. */
+    /** Returns the estimated heap beyond the length of the encoding. That length stands for the characters of strings and for most of an array. */
     public long bytes() {
         return bytes;
+    }
+
+    /**
+     * Returns how much more heap the elements of an array of primitives may take than their encoding, or 0 for another object. The encoding of a whole
+     * number may be one byte, and all other elements keep their size.
+     */
+    public static long beyondEncoding(Object value) {
+        if (value instanceof long[] longs) {
+            return (Long.BYTES - 1L) * longs.length;
+        } else if (value instanceof int[] ints) {
+            return (Integer.BYTES - 1L) * ints.length;
+        } else if (value instanceof short[] shorts) {
+            return (Short.BYTES - 1L) * shorts.length;
+        }
+        return value instanceof char[] chars ? (Character.BYTES - 1L) * chars.length : 0;
     }
 
     /** Returns what the value holds that the encoding could not see into, or null. */
@@ -55,7 +69,7 @@ public final class Footprint {
     void weigh(Object value, Layout layout) {
         bytes += OBJECT + (long) FIELD * layout.fields.length;
         if (layout.form == Layout.Form.PRIMITIVES) {
-            bytes += value instanceof byte[] ? 0 : (long) Long.BYTES * Array.getLength(value);
+            bytes += beyondEncoding(value);
         }
     }
 

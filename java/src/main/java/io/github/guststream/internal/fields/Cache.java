@@ -6,6 +6,7 @@ import io.github.guststream.internal.analysis.Finding;
 import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.Footprint;
 import io.github.guststream.internal.codec.WeakValue;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -160,8 +161,20 @@ final class Cache {
         } else {
             resident.add(slot);
         }
+        if (slot.mutable) {
+            weighAtLeast(slot, SLOT_BYTES + entry.bytes().length + Footprint.beyondEncoding(entry.value()));
+        }
         remember(slot, entry.bytes());
         return slot;
+    }
+
+    /** The usual weight may be far too low, above all after a restart, and only the next commit would correct it. */
+    private void weighAtLeast(Slot slot, long bytes) {
+        int weight = (int) Math.min(bytes, Integer.MAX_VALUE);
+        if (weight > slot.weight) {
+            account(slot, weight - slot.weight);
+            slot.weight = weight;
+        }
     }
 
     /** Gets the bytes that the store has for a slot. The commit after a scan compares every mutable value with them. */

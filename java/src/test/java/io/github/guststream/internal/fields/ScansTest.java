@@ -134,6 +134,16 @@ class ScansTest {
     }
 
     @Test
+    void aScanAfterARestartNoticesThatTheValuesAreLarge() {
+        Scanner first = start(ROOM);
+        task.commit(() -> IntStream.range(0, 200).forEach(key -> first.totals.put(key, new long[1000])));
+        Scanner bolt = start(ROOM);
+        assertTrue(bolt.table().staysWhole(), "no value has been read yet");
+        bolt.totals.keySet().forEach(key -> { });
+        assertFalse(bolt.table().staysWhole());
+    }
+
+    @Test
     void aScanWithoutRoomDoesNotDisplaceTheCache() {
         filled(0);
         Scanner bolt = start(0);
