@@ -115,7 +115,7 @@ final class Cache {
             return;
         }
         if (pin == null) {
-            long usual = resident.size() == 0 ? usualWeight : residentBytes() / resident.size();
+            long usual = averageWeight();
             room.renew(residentBytes(), usual * (table.size() - resident.size()), betweenCalls);
         } else {
             room.release();
@@ -125,6 +125,20 @@ final class Cache {
 
     private long residentBytes() {
         return looseBytes + followedBytes + numberedBytes;
+    }
+
+    private long averageWeight() {
+        return resident.size() == 0 ? usualWeight : residentBytes() / resident.size();
+    }
+
+    /** Reports whether all entries are resident. */
+    boolean isWhole() {
+        return resident.size() == table.size();
+    }
+
+    /** Reports whether loading the other entries would make the cache whole. A visited slot cannot become resident before the next commit. */
+    boolean canBecomeWhole() {
+        return !isWhole() && visits.all().isEmpty() && hasRoomForAll();
     }
 
     /** Reports whether only a commit can bring the cache back to its bound, and should not wait. Only the executor may call it without the lock. */
@@ -192,13 +206,18 @@ final class Cache {
         return slot;
     }
 
-    /** Reports whether the cache could hold all entries, if their values are like one of them. */
+    /** Reports whether the cache could hold all entries in loose slots, if they are like the resident ones. */
+    private boolean hasRoomForAll() {
+        return holdsAll || staysWhole() || fits(averageWeight() * table.size(), MAX_LOOSE_BYTES);
+    }
+
+    /** Reports whether the cache could hold all entries, if they are like the resident ones or their values are like a given one. */
     boolean hasRoomForAll(Object value) {
-        if (staysWhole()) {
+        if (hasRoomForAll()) {
             return true;
         } else if (Codec.isPlain(value)) {
             long bytes = (long) table.size() * (SLOT_BYTES + (value instanceof String text ? text.length() : 0));
-            return holdsAll || fits(bytes, MAX_LOOSE_BYTES);
+            return fits(bytes, MAX_LOOSE_BYTES);
         }
         return pin != null || fits((long) table.size() * usualWeight, Long.MAX_VALUE);
     }

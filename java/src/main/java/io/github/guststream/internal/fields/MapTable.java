@@ -200,7 +200,7 @@ final class MapTable {
         if (slot != null) {
             slot.used |= scan == null;
             return slot;
-        } else if (cache.resident.size() == size || key == absent) {
+        } else if (cache.isWhole() || key == absent) {
             return null;
         }
         KeyForms.Form form = stored.forms.of(key);

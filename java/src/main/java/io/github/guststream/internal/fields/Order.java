@@ -10,6 +10,9 @@ import java.util.List;
 /**
  * The order in which all views of one {@link MapTable} iterate. The first scan after a key has been added or removed chooses it, and it then holds
  * whatever enters or leaves the cache. The table's lock guards it.
+ *
+ * <p>A scan of the store reads the task's other maps too, and a whole page for its first entry. So only a map that does not fit into the cache is scanned
+ * there again and again. The first scan loads any other map whole, even if the bolt wants only its keys or its first entry.
  */
 final class Order {
     private enum Kind {
@@ -38,22 +41,31 @@ final class Order {
         listed = null;
     }
 
-    /** Sets the order to that of all keys in a list. */
-    void fix(List<Object> keys) {
+    /** Sets the order to that of a list, which has the key or the slot of each entry. */
+    void fix(List<Object> items) {
         kind = Kind.LISTED;
-        listed = keys;
+        listed = items;
     }
 
     void beforeEviction() {
         if (kind == Kind.RESIDENT) {
-            fix(cache.resident.toList().stream().map(slot -> slot.key).toList());
+            fix(cache.resident.toList().stream().map(Order::itemOf).toList());
         }
+    }
+
+    /** A numbered slot never leaves the heap, and its key may have changed so that no look-up finds it. */
+    private static Object itemOf(Slot slot) {
+        return slot instanceof Slot.Numbered ? slot : slot.key;
     }
 
     /** Begins a scan. One that is robust goes on whatever happens to the map meanwhile. */
     Scan scan(boolean robust) {
         if (kind == Kind.OPEN) {
-            kind = cache.resident.size() == table.size() ? Kind.RESIDENT : Kind.STORED;
+            loadWhileAllFit();
+            kind = cache.isWhole() ? Kind.RESIDENT : Kind.STORED;
+        } else if (kind == Kind.STORED) {
+            loadWhileAllFit();
+            listIfWhole();
         }
         if (kind == Kind.LISTED) {
             return scanOf(listed);
@@ -61,6 +73,30 @@ final class Order {
             // Only a new entry or the end of the bolt's call could evict anything.
             return scanOf(robust ? cache.resident.toList() : cache.resident);
         }
+        return scanOfStore();
+    }
+
+    private void loadWhileAllFit() {
+        if (cache.canBecomeWhole()) {
+            Scan scan = scanOfStore();
+            while (cache.canBecomeWhole() && scan.advance()) {
+                scan.slot();
+            }
+        }
+    }
+
+    /** The bolt has seen the store's order, so that must hold. */
+    private void listIfWhole() {
+        if (cache.isWhole()) {
+            List<Object> items = new ArrayList<>();
+            for (Scan scan = scanOfStore(); scan.advance();) {
+                items.add(itemOf(scan.slot()));
+            }
+            fix(items);
+        }
+    }
+
+    private Scan scanOfStore() {
         List<Slot> numbered = new ArrayList<>();
         List<Slot> unstored = new ArrayList<>();
         for (Slot slot : cache.resident) {

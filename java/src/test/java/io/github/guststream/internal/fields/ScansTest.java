@@ -11,6 +11,7 @@ import io.github.guststream.internal.analysis.Traits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -131,6 +132,44 @@ class ScansTest {
         Scanner bolt = start(ROOM);
         assertEquals(MANY, readsOf(() -> bolt.seen.forEach(key -> { })));
         assertEquals(0, readsOf(() -> IntStream.range(0, MANY).forEach(bolt.seen::contains)));
+    }
+
+    @Test
+    void onlyTheFirstScanOfASmallMapReadsTheStore() {
+        Scanner first = start(0);
+        task.commit(() -> first.add(0, 5));
+        for (long room : new long[] {0, ROOM}) {
+            Scanner bolt = start(room);
+            assertEquals(5, readsOf(() -> bolt.totals.keySet().forEach(key -> { })));
+            assertEquals(0, readsOf(() -> bolt.totals.keySet().forEach(key -> { })));
+            assertEquals(5, bolt.sum());
+        }
+    }
+
+    @Test
+    void drainingARestoredMapReadsEachEntryOnce() {
+        filled(ROOM);
+        Scanner bolt = start(ROOM);
+        assertEquals(MANY, readsOf(() -> {
+            while (!bolt.totals.isEmpty()) {
+                Iterator<long[]> values = bolt.totals.values().iterator();
+                values.next();
+                values.remove();
+            }
+        }));
+        assertEquals(Map.of(), start(ROOM).totals);
+    }
+
+    @Test
+    void aMapThatGetsRoomKeepsTheStoresOrderWithoutReadingItAgain() {
+        filled(ROOM);
+        task.freeHeap = 0;
+        Scanner bolt = start(ROOM);
+        List<Integer> order = new ArrayList<>(bolt.totals.keySet());
+        task.freeHeap = Long.MAX_VALUE;
+        task.commit(() -> { });
+        assertEquals(order, new ArrayList<>(bolt.totals.keySet()));
+        assertEquals(0, readsOf(() -> assertEquals(order, new ArrayList<>(bolt.totals.keySet()))));
     }
 
     @Test
