@@ -2,19 +2,34 @@
 
 package io.github.guststream.state;
 
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Changes that the arena does not have yet, found by key.
  *
  * <p>They lie in one array as the batch that goes to the server: a number of operations, then operations in the order in which they were made, of which a
  * later one wins. So nothing is encoded at a prepare, and a change costs some 12 bytes beside its key and value.
+ *
+ * <p>Growing that array takes 2.5 times its size for a moment. So a long log has further values in arrays of their own, which are never changed, and which
+ * copies of the log share. Such a value is on the heap once, and takes its place in the batch only when that is sent.
  */
 final class Changes {
     static final int ABSENT = -1;
+    /** Beyond so many bytes of the log, values are set apart. */
+    static final long LONG_LOG = Runtime.getRuntime().maxMemory() / 32;
 
     private static final byte PUT = 1;
     private static final byte DELETE = 2;
+    /** It is a put whose value in the log is a position in {@link #apart}. No batch has it. */
+    private static final byte PUT_APART = 3;
+    private static final int POSITION = 4; // bytes
+    /** For a shorter value, an array of its own would save little. */
+    private static final int SHORTEST_APART = 64;
+    private static final byte[] SUPERSEDED = {};
+    private static final int LONGEST_HEAD = 11; // bytes of an operation before its key
     private static final int HEADER = 4;
     private static final int LONGEST = Integer.MAX_VALUE - 64;
     private static final int WORTH_PACKING = 64 << 10;
@@ -30,10 +45,16 @@ final class Changes {
     private int end = HEADER;
     private int operations;
     private int dead; // bytes of operations that a later one has made void
+    private List<byte[]> apart = new ArrayList<>();
 
     // Open addressing. An index word is the hash's upper half and where the key's last operation begins in the log; 0 is free.
     private long[] index;
     private int keys;
+
+    /** Takes the pieces of a batch. */
+    interface Sink {
+        void take(byte[] data, int start, int length) throws IOException;
+    }
 
     Changes() {
         this(0, 0);
@@ -64,16 +85,41 @@ final class Changes {
         return keys;
     }
 
-    /** The array that begins with the batch, valid until the next change. */
-    byte[] batch() {
-        for (int i = 0; i < HEADER; i++) {
-            log[i] = (byte) (operations >>> 8 * i);
+    /** Gives a sink the {@link #batchLength} bytes of the batch. */
+    void writeBatch(Sink sink) throws IOException {
+        sink.take(fourBytes(operations), 0, HEADER);
+        byte[] head = new byte[LONGEST_HEAD];
+        head[0] = PUT;
+        int written = HEADER;
+        for (int at = apart.isEmpty() ? end : HEADER; at < end; at = next(at)) {
+            if (log[at] == PUT_APART) {
+                byte[] value = apart.get(positionOf(at));
+                int afterKeyLength = putNumber(head, 1, keyLength(at));
+                sink.take(log, written, at - written);
+                sink.take(head, 0, putNumber(head, afterKeyLength, value.length));
+                sink.take(log, keyAt(at), keyLength(at));
+                sink.take(value, 0, value.length);
+                written = next(at);
+            }
         }
-        return log;
+        sink.take(log, written, end - written);
     }
 
     int batchLength() {
-        return end;
+        long length = end;
+        byte[] digits = new byte[LONGEST_HEAD];
+        for (byte[] value : apart) {
+            length += putNumber(digits, 0, value.length) + value.length;
+            length -= putNumber(digits, 0, POSITION) + POSITION;
+        }
+        if (length > LONGEST) {
+            throw tooLarge();
+        }
+        return (int) length;
+    }
+
+    private static StateException tooLarge() {
+        return new StateException(StateException.Reason.TOO_LARGE, "changes of 2 GiB were made since the last checkpoint");
     }
 
     /** Finds a key's change, or ABSENT. */
@@ -83,10 +129,22 @@ final class Changes {
 
     /** The value of a change that was found, null if it is a delete. */
     byte[] value(int change) {
+        byte[] value = sharedValue(change);
+        return log[change] == PUT_APART ? value.clone() : value;
+    }
+
+    /** Is like {@link #value}, but the caller must not change the result. */
+    byte[] sharedValue(int change) {
         if (log[change] == DELETE) {
             return null;
+        } else if (log[change] == PUT_APART) {
+            return apart.get(positionOf(change));
         }
         return Arrays.copyOfRange(log, keyAt(change) + keyLength(change), next(change));
+    }
+
+    private int positionOf(int change) {
+        return fromFourBytes(log, next(change) - POSITION);
     }
 
     byte[] key(int change) {
@@ -112,21 +170,45 @@ final class Changes {
     }
 
     void put(long hash, byte[] key, byte[] value) {
-        change(hash, key, 0, key.length, value, 0, value.length);
+        if (value.length >= SHORTEST_APART && (long) end + value.length > LONG_LOG) {
+            putApart(hash, key, 0, key.length, value.clone());
+        } else {
+            change(PUT, hash, key, 0, key.length, value, 0, value.length);
+        }
+    }
+
+    private void putApart(long hash, byte[] from, int keyStart, int keyLength, byte[] value) {
+        apart.add(value);
+        change(PUT_APART, hash, from, keyStart, keyLength, fourBytes(apart.size() - 1), 0, POSITION);
     }
 
     void delete(long hash, byte[] key) {
-        change(hash, key, 0, key.length, null, 0, 0);
+        change(DELETE, hash, key, 0, key.length, null, 0, 0);
     }
 
     /** Makes later changes over these. */
     void merge(Changes later) {
-        add(later.batch(), later.end);
+        for (int at = HEADER; at < later.end; at = later.next(at)) {
+            repeat(later, at);
+        }
+    }
+
+    /** Makes one change of another log here too. */
+    private void repeat(Changes other, int change) {
+        int start = other.keyAt(change);
+        int length = other.keyLength(change);
+        long hash = XxHash64.hash(other.log, start, length);
+        byte kind = other.log[change];
+        if (kind == PUT_APART) {
+            putApart(hash, other.log, start, length, other.sharedValue(change));
+        } else {
+            change(kind, hash, other.log, start, length, kind == PUT ? other.log : null, start + length, other.valueLength(change));
+        }
     }
 
     private void add(byte[] batch, int length) {
         Changes from = new Changes(batch, length);
-        int count = number(batch);
+        int count = fromFourBytes(batch, 0);
         int at = HEADER;
         for (int i = 0; i < count; i++) {
             if (at >= length || batch[at] != PUT && batch[at] != DELETE || from.next(at) > length || from.next(at) < at) {
@@ -135,7 +217,7 @@ final class Changes {
             int start = from.keyAt(at);
             int keyLength = from.keyLength(at);
             long hash = XxHash64.hash(batch, start, keyLength);
-            change(hash, batch, start, keyLength, batch[at] == PUT ? batch : null, start + keyLength, from.valueLength(at));
+            change(batch[at], hash, batch, start, keyLength, batch[at] == PUT ? batch : null, start + keyLength, from.valueLength(at));
             at = from.next(at);
         }
         if (at != length) {
@@ -149,20 +231,27 @@ final class Changes {
         this.end = end;
     }
 
-    private static int number(byte[] log) {
-        return log[0] & 0xFF | (log[1] & 0xFF) << 8 | (log[2] & 0xFF) << 16 | (log[3] & 0xFF) << 24;
+    private static int fromFourBytes(byte[] from, int at) {
+        return from[at] & 0xFF | (from[at + 1] & 0xFF) << 8 | (from[at + 2] & 0xFF) << 16 | (from[at + 3] & 0xFF) << 24;
     }
 
-    private void change(long hash, byte[] from, int keyStart, int keyLength, byte[] value, int valueStart, int valueLength) {
+    private static byte[] fourBytes(int n) {
+        return new byte[] {(byte) n, (byte) (n >>> 8), (byte) (n >>> 16), (byte) (n >>> 24)};
+    }
+
+    private void change(byte kind, long hash, byte[] from, int keyStart, int keyLength, byte[] value, int valueStart, int valueLength) {
         int slot = slot(hash, from, keyStart, keyLength);
         int old = (int) index[slot] - 1;
-        if (old != ABSENT && value != null && log[old] == PUT && valueLength(old) == valueLength) {
+        if (old != ABSENT && kind == PUT && log[old] == PUT && valueLength(old) == valueLength) {
             System.arraycopy(value, valueStart, log, next(old) - valueLength, valueLength);
             return;
         }
-        int at = append(from, keyStart, keyLength, value, valueStart, valueLength);
+        int at = append(kind, from, keyStart, keyLength, value, valueStart, valueLength);
         index[slot] = hash & 0xFFFFFFFF00000000L | at + 1;
         if (old != ABSENT) {
+            if (log[old] == PUT_APART) {
+                apart.set(positionOf(old), SUPERSEDED);
+            }
             dead += next(old) - old;
             if (dead > WORTH_PACKING && dead > end / 2) {
                 pack();
@@ -174,18 +263,18 @@ final class Changes {
         }
     }
 
-    private int append(byte[] from, int keyStart, int keyLength, byte[] value, int valueStart, int valueLength) {
+    private int append(byte kind, byte[] from, int keyStart, int keyLength, byte[] value, int valueStart, int valueLength) {
         int at = end;
-        long most = (long) at + 11 + keyLength + valueLength;
+        long most = (long) at + LONGEST_HEAD + keyLength + valueLength;
         if (most > log.length) {
             if (most > LONGEST) {
-                throw new StateException(StateException.Reason.TOO_LARGE, "changes of 2 GiB were made since the last checkpoint");
+                throw tooLarge();
             }
             long room = Math.max(most, log.length + (long) (log.length >> 1)) + SPARED;
             long grain = Math.min(REGION, Long.highestOneBit(room));
             log = Arrays.copyOf(log, (int) Math.min(LONGEST, (room + grain - 1) / grain * grain - SPARED));
         }
-        log[end++] = value == null ? DELETE : PUT;
+        log[end++] = kind;
         end = putNumber(log, end, keyLength);
         if (value != null) {
             end = putNumber(log, end, valueLength);
@@ -213,12 +302,10 @@ final class Changes {
     private void pack() {
         Changes live = new Changes(keys, end - dead);
         for (int at = after(0); at != ABSENT; at = after(next(at))) {
-            int start = keyAt(at);
-            int length = keyLength(at);
-            long hash = XxHash64.hash(log, start, length);
-            live.change(hash, log, start, length, log[at] == PUT ? log : null, start + length, valueLength(at));
+            live.repeat(this, at);
         }
         log = live.log;
+        apart = live.apart;
         end = live.end;
         operations = live.operations;
         index = live.index;

@@ -68,19 +68,21 @@ final class Connection implements AutoCloseable {
 
     /** Sends a request and gives back the fields of its answer. */
     Body call(int type, Body body, Patience patience) throws IOException {
-        return call(type, body, body.array(), 0, patience);
+        return call(type, body, null, patience);
     }
 
-    /** Sends a request whose body ends with the first tailLength bytes of tail. */
-    Body call(int type, Body body, byte[] tail, int tailLength, Patience patience) throws IOException {
-        long size = 5L + body.length() + tailLength;
+    /** Sends a request whose body ends with the batch of some changes, unless those are null. */
+    Body call(int type, Body body, Changes tail, Patience patience) throws IOException {
+        long size = 5L + body.length() + (tail == null ? 0 : tail.batchLength());
         if (size > LONGEST) {
             throw new StateException(StateException.Reason.TOO_LARGE, "a message of " + size + " bytes to the state server; it takes " + LONGEST);
         }
         request++;
         piece.clear().putInt((int) size).put((byte) type).putInt(request);
-        send(body.array(), body.length(), patience);
-        send(tail, tailLength, patience);
+        send(body.array(), 0, body.length(), patience);
+        if (tail != null) {
+            tail.writeBatch((data, start, count) -> send(data, start, count, patience));
+        }
         flush(patience);
         piece.clear().limit(0);
         while (true) {
@@ -116,14 +118,14 @@ final class Connection implements AutoCloseable {
         return new StateException(StateException.Reason.MALFORMED, "the state server " + what);
     }
 
-    private void send(byte[] data, int length, Patience patience) throws IOException {
+    private void send(byte[] data, int start, int length, Patience patience) throws IOException {
         for (int done = 0; done < length;) {
             if (!piece.hasRemaining()) {
                 flush(patience);
                 piece.clear();
             }
             int n = Math.min(piece.remaining(), length - done);
-            piece.put(data, done, n);
+            piece.put(data, start + done, n);
             done += n;
         }
     }

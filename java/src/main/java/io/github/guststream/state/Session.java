@@ -100,9 +100,8 @@ final class Session implements AutoCloseable {
     }
 
     void prepare(long txid, Changes changes) {
-        byte[] batch = changes.batch();
         int length = changes.batchLength();
-        until(connection -> connection.call(Connection.PREPARE, begin().int64(txid).number(length), batch, length, patience));
+        until(connection -> connection.call(Connection.PREPARE, begin().int64(txid).number(length), changes, patience));
     }
 
     long commit(long txid) {
@@ -110,9 +109,8 @@ final class Session implements AutoCloseable {
     }
 
     long write(Changes changes) {
-        byte[] batch = changes.batch();
         int length = changes.batchLength();
-        return until(connection -> connection.call(Connection.WRITE, begin().number(length), batch, length, patience)).int64();
+        return until(connection -> connection.call(Connection.WRITE, begin().number(length), changes, patience)).int64();
     }
 
     void rollback() {

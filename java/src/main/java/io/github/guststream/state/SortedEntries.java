@@ -56,7 +56,7 @@ final class SortedEntries implements Iterator<Map.Entry<byte[], byte[]>> {
         List<Placed> puts = new ArrayList<>();
         for (int at = over.after(0); at != Changes.ABSENT; at = over.after(over.next(at))) {
             byte[] key = over.key(at);
-            byte[] value = isWanted(key) ? over.value(at) : null;
+            byte[] value = isWanted(key) ? over.sharedValue(at) : null;
             if (value != null) {
                 puts.add(new Placed(key, XxHash64.hash(key), value));
             }

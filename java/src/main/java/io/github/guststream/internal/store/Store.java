@@ -23,7 +23,7 @@ public interface Store extends AutoCloseable {
 
     /**
      * Is like {@link #entries}, but yields only the keys that begin with a byte, in an order that depends on the keys alone. Some further keys take
-     * their places in that order, with empty values.
+     * their places in that order, with empty values. The caller must not change the arrays.
      */
     Iterator<Map.Entry<byte[], byte[]>> sortedEntries(byte first, List<byte[]> further);
 
