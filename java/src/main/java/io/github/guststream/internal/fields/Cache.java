@@ -32,8 +32,6 @@ final class Cache {
     private static final int SLOT_BYTES = 144;
     /** What following a value adds. */
     private static final int FOLLOWED_BYTES = 48;
-    /** The multiple of the budget at which a call cannot wait for its end. */
-    private static final int OVERFLOWING = 4;
     /** A commit follows at once when scans have loaded so many slots. */
     private static final int MANY_VISITS = 1000;
     /** A call during which the map loses its place in the {@link ScanRoom} may add this fraction before it needs a garbage collection. */
@@ -109,14 +107,15 @@ final class Cache {
         return room.isGranted();
     }
 
-    /** Decides whether a scanned map stays whole from now on. */
+    /** Decides whether a scanned map stays whole from now on. A scan may change all values, and its commit then holds their bytes beside them. */
     void claimRoom(boolean betweenCalls) {
         if (!scanned) {
             return;
         }
         if (pin == null) {
             long usual = averageWeight();
-            room.renew(residentBytes(), usual * (table.size() - resident.size()), betweenCalls);
+            long ofCommit = Math.min(stored.usualLength(), usual) * table.size();
+            room.renew(residentBytes(), usual * (table.size() - resident.size()) + ofCommit, betweenCalls);
         } else {
             room.release();
         }
@@ -143,7 +142,7 @@ final class Cache {
 
     /** Reports whether only a commit can bring the cache back to its bound, and should not wait. Only the executor may call it without the lock. */
     boolean isCrowded() {
-        boolean overBudget = pin == null && share.exceeds(2);
+        boolean overBudget = pin == null && share.exceeds(CacheBudget.CROWDED);
         return overBudget || visits.all().size() > MANY_VISITS;
     }
 
@@ -336,7 +335,7 @@ final class Cache {
         if (overBudget || looseBytes > MAX_LOOSE_BYTES) {
             evictLoose(looseBytes - looseBytes / 4);
         }
-        if (pin == null && followedBytes + visitedBytes > collectAbove && share.exceeds(OVERFLOWING) && table.inExecutor()) {
+        if (pin == null && followedBytes + visitedBytes > collectAbove && share.overflows(stored.writtenSinceFlush()) && table.inExecutor()) {
             releaseUnreachable();
         }
     }

@@ -11,7 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class CacheBudget {
     static final CacheBudget OF_WORKER = new CacheBudget(Runtime.getRuntime().maxMemory() / 16);
+    /** The multiple of the budget at which a commit follows the call at once. */
+    static final int CROWDED = 2;
 
+    /** The multiple of the budget at which a call cannot wait for its end. */
+    private static final int OVERFLOWING = 4;
     /** A cache reports a change of its size when that reaches this fraction of the budget. */
     private static final int RESOLUTION = 1024;
 
@@ -68,6 +72,14 @@ final class CacheBudget {
         /** Reports whether the caches take a multiple of the budget, and this one that multiple of its share. It needs no lock. */
         boolean exceeds(int multiple) {
             return used.get() > multiple * limit && reported > multiple * equalShare();
+        }
+
+        /**
+         * Reports whether the cache must evict in the middle of a call. The bytes that the call has written are on the heap too, and lower the bound.
+         * Each such eviction costs a garbage collection, so the bound has a floor.
+         */
+        boolean overflows(long written) {
+            return exceeds((int) Math.max(OVERFLOWING - written / limit, CROWDED));
         }
 
         /** Returns the size to which the cache should shrink. That leaves room, so that evictions come in batches. */

@@ -68,7 +68,7 @@ final class ScanRoom {
             return granted && present > renewAbove;
         }
 
-        /** Asks for room for the entries that are on the heap, and for those that are only in the store. */
+        /** Asks for room for the entries that are on the heap, and for the bytes that are not on it yet. */
         void renew(long present, long missing, boolean betweenCalls) {
             long margin = 0;
             if (betweenCalls) {

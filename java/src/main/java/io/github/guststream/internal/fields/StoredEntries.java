@@ -32,6 +32,9 @@ final class StoredEntries {
     /** An entry that has been read, with the bytes of its stored value. */
     record Decoded(Object key, Object value, byte[] bytes) {}
 
+    /** About so many of the last values make up {@link #usualLength}. */
+    private static final int SAMPLES = 64;
+
     final Cost cost = new Cost();
     final Codec codec;
     final KeyForms forms;
@@ -49,6 +52,9 @@ final class StoredEntries {
     private int storedSize = -1;
     private long writes;
     private int lastLength;
+    private double usualLength;
+    private int samples;
+    private long writtenSinceFlush;
 
     StoredEntries(FieldChoice choice, int number, MapTable.Surroundings around, Codec codec) {
         this.number = number;
@@ -211,6 +217,7 @@ final class StoredEntries {
 
     Decoded decodeEntry(Object decodedKey, byte[] bytes) {
         lastLength = bytes.length;
+        sample(bytes);
         Object value = decode(bytes, 0);
         if (value instanceof Entry entry) {
             return new Decoded(KeyForms.keyOf(entry.key, decodedKey), entry.value, bytes);
@@ -221,6 +228,21 @@ final class StoredEntries {
     /** Returns the bytes of the value that was decoded last. */
     int lastLength() {
         return lastLength;
+    }
+
+    /** Returns the average bytes of the values that were read or written lately. */
+    long usualLength() {
+        return (long) usualLength;
+    }
+
+    private void sample(byte[] value) {
+        samples = Math.min(samples + 1, SAMPLES);
+        usualLength += (value.length - usualLength) / samples;
+    }
+
+    /** Returns the bytes of the entries that have been written ahead of the next commit. The store has them on the heap until then. */
+    long writtenSinceFlush() {
+        return writtenSinceFlush;
     }
 
     private Object decode(byte[] bytes, int offset) {
@@ -261,6 +283,8 @@ final class StoredEntries {
         slot.inStore = true;
         writes++;
         cost.wrote(key.length + value.length);
+        writtenSinceFlush += key.length + value.length;
+        sample(value);
         return true;
     }
 
@@ -277,8 +301,9 @@ final class StoredEntries {
         entriesOf(store, number).forEach(entry -> store.delete(entry.getKey()));
     }
 
-    /** Writes the records that must be committed together with the entries. */
+    /** Writes the records that must be committed together with the entries. It ends a flush. */
     void writeRecords(int size) {
+        writtenSinceFlush = 0;
         if (codec.classesChanged()) {
             store.put(Keys.classes(number), codec.classes());
         }

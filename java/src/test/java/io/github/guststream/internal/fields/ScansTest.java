@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** What a call that visits all entries reads, writes and keeps on the heap. */
@@ -180,6 +181,26 @@ class ScansTest {
         assertTrue(bolt.table().staysWhole(), "no value has been read yet");
         bolt.totals.keySet().forEach(key -> { });
         assertFalse(bolt.table().staysWhole());
+    }
+
+    /** Each value weighs 17 kB, so twenty of them would fit. A commit takes 10 kB more for each. */
+    @Test
+    void theRoomOfAMapIncludesTheCommitOfAllItsValues() {
+        Scanner bolt = start(ROOM);
+        long[] large = LongStream.generate(() -> Long.MAX_VALUE).limit(1000).toArray();
+        task.commit(() -> IntStream.range(0, 10).forEach(key -> bolt.totals.put(key, large.clone())));
+        assertTrue(bolt.table().staysWhole());
+        task.commit(() -> IntStream.range(10, 20).forEach(key -> bolt.totals.put(key, large.clone())));
+        assertFalse(bolt.table().staysWhole());
+    }
+
+    @Test
+    void whatACallHasWrittenLeavesItsCacheLessRoom() {
+        CacheBudget.Share share = new CacheBudget(1000).join();
+        share.resize(2500);
+        assertEquals(List.of(false, true), List.of(share.overflows(0), share.overflows(2000)));
+        share.resize(1500);
+        assertFalse(share.overflows(1 << 30));
     }
 
     @Test
