@@ -28,8 +28,9 @@ type records struct {
 	fields  []fieldstate.Field
 	numbers []map[byte]byte
 
-	mu    sync.Mutex                 // guards lines
-	lines map[string]map[string]bool // those of each new record, by its key
+	mu       sync.Mutex                 // guards lines and fixtures
+	lines    map[string]map[string]bool // those of each new record, by its key
+	fixtures map[string][]byte          // the records of objects from prepare, by their keys
 }
 
 // readRecords reads the catalogs, which must be known before any entry can be renumbered.
@@ -148,6 +149,9 @@ func (r *records) collect(task int, key string, value []byte) error {
 		key = fieldstate.ClassesKey(next)
 	case ofFields && strings.HasPrefix(key, fieldstate.KeyFormsPrefix):
 		return fmt.Errorf("task %d has a map whose keys are very long or are objects of the topology's classes, so their new tasks are not known", task)
+	case ofFields && strings.HasPrefix(key, fieldstate.FixturePrefix):
+		r.keepFixture(key, value)
+		return nil
 	case key == fieldstate.ClassesKey(0):
 	case r.encoder == fieldstate.TridentEncoder && (key == fieldstate.FingerprintKey || key == fieldstate.LastBatchKey || key == fieldstate.RemovalsKey):
 	default:
@@ -167,10 +171,28 @@ func (r *records) collect(task int, key string, value []byte) error {
 	return nil
 }
 
+// keepFixture keeps one task's record of an object from prepare. Any is as good as another, because each has its own table of classes.
+func (r *records) keepFixture(key string, value []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.fixtures == nil {
+		r.fixtures = map[string][]byte{}
+	}
+	r.fixtures[key] = slices.Clone(value)
+}
+
 // finish gives every new task the merged records. All old tasks must have been read.
 func (r *records) finish(ctx context.Context, to *newStates) error {
 	if r == nil {
 		return nil
+	}
+	// Each of these records may be as large as a value can be, so it gets a batch of its own.
+	for key, value := range r.fixtures {
+		var single stateapi.Batch
+		single.Put([]byte(key), value)
+		if err := to.sendToAll(ctx, single.Bytes()); err != nil {
+			return err
+		}
 	}
 	var batch stateapi.Batch
 	if r.fields != nil {

@@ -107,6 +107,14 @@ func TestMapsAreRenumbered(t *testing.T) {
 	expectTables(t, got, want, err)
 }
 
+func TestEveryTaskGetsTheObjectsFromPrepare(t *testing.T) {
+	const catalog = "profiles\t1\t\tmap\n"
+	const model, rules = fieldstate.FixturePrefix + "model...", fieldstate.FixturePrefix + "rules..."
+	old := tables{{"\xff\x00": catalog, model: "b\na\n"}, {"\xff\x00": catalog, model: "b\na\n", rules: "c"}}
+	got, _, err := divide(t, &records{encoder: fieldstate.Encoder}, old, nil)
+	expectTables(t, got, threeTables(map[string]string{"\xff\x00": catalog, model: "b\na\n", rules: "c"}), err)
+}
+
 func TestTridentIsDividedByItsGroupedFields(t *testing.T) {
 	global := javaString("$MEMORY-MAP-STATE-GLOBAL$")
 	old := tables{{"\xff\x04": "sum\n", "\xff\x05": "1\t8\n", global: "all"}, {"\xff\x04": "sum\n", "\xff\x05": "1\t9\n", "\xff\x06": "1\t9\tgWE=\n"}}

@@ -32,6 +32,8 @@ const (
 	LinksKey = "\xff\x08"
 	// KeyFormsPrefix begins the record of a map that has keys of the topology's classes, or entries that are stored under numbers.
 	KeyFormsPrefix = "\xff\x09"
+	// FixturePrefix is followed by the name of a large constant or object from prepare. Entries have only that name, and the record has the content.
+	FixturePrefix = "\xff\x0a"
 )
 
 // The records of Trident state. Like a table of classes, each is merged by taking the union of its lines.

@@ -128,10 +128,7 @@ func (d *decoder) tagged() any {
 		class := d.name()
 		return simple(class, class+"."+d.name())
 	case tagMark:
-		if d.fixed(8) == 0 {
-			return simple("bolt", "(the bolt)")
-		}
-		return simple("lambda or logger", "(a lambda or a logger)")
+		return marked(d.fixed(8))
 	case tagSkipped:
 		return simple("transient field", "(not stored)")
 	case tagOriginal:
@@ -157,6 +154,18 @@ func (d *decoder) tagged() any {
 	default:
 		return d.scalar(tag)
 	}
+}
+
+// marked describes an object of which only a name is stored.
+func marked(name uint64) *Node {
+	const fixturePrefix = 0xF1C7
+	switch {
+	case name == 0:
+		return simple("bolt", "(the bolt)")
+	case name>>48 == fixturePrefix:
+		return simple("constant or object from prepare", "(a constant or an object from prepare)")
+	}
+	return simple("lambda or logger", "(a lambda or a logger)")
 }
 
 func simple(class string, item any) *Node {

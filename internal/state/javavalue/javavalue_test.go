@@ -117,3 +117,7 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestTheNameOfAnObjectFromPrepareIsNotShownAsALambda(t *testing.T) {
+	sample{use: "value", json: `"(a constant or an object from prepare)"`, data: []byte{tagMark, 1, 2, 3, 4, 5, 6, 0xC7, 0xF1}}.check(t)
+}

@@ -100,7 +100,14 @@ public final class Codec {
         if (out.scalar(value)) {
             return out.take();
         }
-        return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.root(value, 0), GraphReader::value));
+        byte[] bytes = withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.root(value, 0), GraphReader::value));
+        originals.largeFixtures().storeReferred();
+        return bytes;
+    }
+
+    /** Encodes the content of one of the {@link LargeFixtures}. */
+    byte[] encodeFixture(Object fixture) {
+        return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.fixture(fixture), GraphReader::value));
     }
 
     /** Reports whether a mutable value is one object of plain data that can refer to no other mutable one. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 
@@ -46,6 +47,9 @@ public final class Fixtures {
     private final Map<Object, Long> names = new IdentityHashMap<>();
     private final Map<Long, Object> objects = new HashMap<>();
     private final Set<Object> changing = Collections.newSetFromMap(new IdentityHashMap<>());
+    /** These two maps have the copies of the {@link LargeFixtures} that are gone. Any thread that reads an entry may add to them. */
+    private final Map<Object, Long> namesOfCopies = Collections.synchronizedMap(new IdentityHashMap<>());
+    private final Map<Long, Object> copies = new ConcurrentHashMap<>();
     private volatile String missed;
 
     Fixtures() {}
@@ -107,7 +111,7 @@ public final class Fixtures {
     }
 
     /** Returns the elements of an array or of one of the JDK's holders, or the entries of a map. Other classes are seen through their fields. */
-    private static Collection<?> elements(Object object) {
+    static Collection<?> elements(Object object) {
         if (object instanceof Object[] array) {
             return Arrays.asList(array);
         } else if (!Layout.of(object.getClass()).hasJdkState()) {
@@ -158,11 +162,19 @@ public final class Fixtures {
     }
 
     Long nameOf(Object object) {
-        return names.isEmpty() ? null : names.get(object);
+        Long name = names.isEmpty() ? null : names.get(object);
+        return name != null || copies.isEmpty() ? name : namesOfCopies.get(object);
     }
 
     Object named(long name) {
-        return objects.get(name);
+        Object object = objects.get(name);
+        return object == null ? copies.get(name) : object;
+    }
+
+    /** Gives a decoded copy the name of an object that this worker does not have. */
+    void adopt(long name, Object copy) {
+        namesOfCopies.put(copy, name);
+        copies.put(name, copy);
     }
 
     boolean changes(Object object) {

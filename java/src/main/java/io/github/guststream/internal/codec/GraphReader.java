@@ -143,7 +143,7 @@ final class GraphReader {
         return switch (tag) {
             case Tag.ENUM -> enumConstant(ClassTable.load(in.string()), in.string());
             case Tag.CONSTANT -> constant(ClassTable.load(in.string()), in.string());
-            case Tag.MARK -> mark(codec.originals().named(in.fixed(Long.BYTES)));
+            case Tag.MARK -> mark(in.fixed(Long.BYTES));
             case Tag.REFERENCE -> reference(Math.toIntExact(in.unsigned()));
             case Tag.ORIGINAL -> original(in.fixed(Long.BYTES));
             default -> object(tag, null);
@@ -232,9 +232,17 @@ final class GraphReader {
         return new CodecException(CodecException.Problem.CHANGED_CLASS, "the class " + type.getName() + " has changed: its constant " + name + " is gone");
     }
 
-    private Object mark(Object found) {
-        if (found == null || !codec.originals().isMark(found)) {
-            throw new CodecException(CodecException.Problem.CHANGED_CLASS, "it refers to a lambda, logger or formatter that the bolt no longer creates");
+    private Object mark(long name) {
+        Originals originals = codec.originals();
+        Object found = originals.named(name);
+        if (found == null) {
+            found = originals.largeFixtures().copyOf(name);
+        } else if (!originals.isMark(found)) {
+            found = originals.fixtures().named(name);
+        }
+        if (found == null) {
+            throw new CodecException(CodecException.Problem.CHANGED_CLASS,
+                    "it refers to a lambda, logger, formatter or other object that the bolt no longer creates");
         }
         return found;
     }

@@ -39,6 +39,8 @@ final class GraphWriter {
     private final List<Object> openLists = new ArrayList<>();
     /** Whether the content of one of the {@link Fixtures} is being written. It is decoded only if that object is gone, so it is no part of the value. */
     private boolean inFixture;
+    /** The one of the {@link LargeFixtures} whose content this graph is, or null. */
+    private Object rootFixture;
 
     GraphWriter(Codec codec, Output out, Mode mode, Numbering numbers) {
         this.codec = codec;
@@ -84,6 +86,11 @@ final class GraphWriter {
                 throw e.in(path);
             }
         });
+    }
+
+    void fixture(Object fixture) {
+        rootFixture = fixture;
+        root(fixture, 0);
     }
 
     void root(Object value, long path) {
@@ -225,7 +232,7 @@ final class GraphWriter {
         return name != null;
     }
 
-    /** Writes an enum, a constant or a mark, and reports whether the value was one. */
+    /** Writes an enum, a constant, a mark or one of the {@link LargeFixtures}, and reports whether the value was one. */
     private boolean byName(Object value, Layout layout, long path) {
         if (value instanceof Enum<?> constant) {
             out.put(Tag.ENUM).string(constant.getDeclaringClass().getName()).string(constant.name());
@@ -238,7 +245,10 @@ final class GraphWriter {
                 return true;
             }
         }
-        return (layout.form == Layout.Form.MARKED || codec.originals().isBolt(value)) && mark(value, path);
+        if (layout.form == Layout.Form.MARKED || codec.originals().isBolt(value)) {
+            return mark(value, path);
+        }
+        return mode == Mode.VALUE && value != rootFixture && onlyName(codec.originals().largeFixtures().refer(value));
     }
 
     private boolean mark(Object value, long path) {
@@ -246,7 +256,11 @@ final class GraphWriter {
             codec.originals().add(value, path);
         }
         Long original = codec.originals().nameOf(value);
-        Long name = original == null ? codec.originals().fixtures().nameOf(value) : original;
+        return onlyName(original == null ? codec.originals().fixtures().nameOf(value) : original);
+    }
+
+    /** Writes a name unless it is null, and reports whether it did. */
+    private boolean onlyName(Long name) {
         if (name != null) {
             out.put(Tag.MARK).fixed(name, Long.BYTES);
         }

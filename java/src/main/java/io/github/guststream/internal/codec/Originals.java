@@ -39,6 +39,7 @@ public final class Originals {
     private final Map<Object, Object> replaced = new IdentityHashMap<>();
     private final Map<Object, Field> sentinels = new IdentityHashMap<>();
     private final Fixtures fixtures = new Fixtures();
+    private final LargeFixtures largeFixtures;
     private final WriteMethods writeMethods;
     private boolean storesStandIns;
 
@@ -50,6 +51,7 @@ public final class Originals {
     public Originals(Object bolt, boolean internsStrings) {
         this.bolt = bolt;
         this.internsStrings = internsStrings;
+        largeFixtures = new LargeFixtures(this);
         writeMethods = new WriteMethods(bolt);
         if (bolt != null) {
             add(bolt, 0);
@@ -67,11 +69,15 @@ public final class Originals {
         return fixtures;
     }
 
+    public LargeFixtures largeFixtures() {
+        return largeFixtures;
+    }
+
     public WriteMethods writeMethods() {
         return writeMethods;
     }
 
-    /** Lets views and lambdas be stored in a form that the workers of releases up to 0.5.0 cannot read. */
+    /** Lets views, lambdas and other objects be stored in forms that the workers of releases up to 0.5.0 cannot read. */
     public void allowStandIns() {
         storesStandIns = true;
     }

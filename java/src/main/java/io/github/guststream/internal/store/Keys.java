@@ -29,6 +29,11 @@ public final class Keys {
         return ByteBuffer.allocate(2 + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).put(RECORD).put((byte) 7).putLong(id).array();
     }
 
+    /** Returns the key of the content of a large constant, or of a large object from {@code prepare}, that entries have only the name of. */
+    public static byte[] fixture(long name) {
+        return ByteBuffer.allocate(2 + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).put(RECORD).put((byte) 10).putLong(name).array();
+    }
+
     /** Returns the key of the list of the snapshot's objects that are also values of maps. */
     public static byte[] links() {
         return new byte[] {RECORD, 8};
