@@ -101,6 +101,7 @@ final class FieldState {
     /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
     void restore(boolean dropOnChange, List<String> droppable) {
         boolean inPieces = version >= FieldSettings.PIECES_VERSION;
+        originals.largeFixtures().storeIn(name -> store.get(Keys.fixture(name)), (content, name) -> store.put(Keys.fixture(name), content));
         Map<String, Catalog.Line> stored = Catalog.read(store);
         snapshot = new StoredSnapshot(store, inPieces);
         RestoreCheck check = new RestoreCheck(component, fields, store, originals, stored);
