@@ -161,7 +161,7 @@ final class Containers {
                 Node first = keyed && !name.equals("merge") ? container.keys() : name.matches("collect|reduce") ? produced : container.elements();
                 callbacks.apply(call, i, first, container.elements(), produced);
                 if (call.method().isConstructor() || container.type.equals("java/util/Comparator")) {
-                    argument.flowTo(container.field("[function"));
+                    argument.flowTo(container.field(Instance.FUNCTION));
                 }
             } else if (lookup || classes.isValue(type)) {
                 continue;

@@ -9,11 +9,13 @@ import java.util.Set;
 
 /** Stands for all objects that one instruction creates in one context, or that come from one place in code that is not analysed. */
 final class Instance {
-    /** The elements of an array or a collection, or the values of a map. Like the next three, it is a field that no class can declare. */
+    /** The elements of an array or a collection, or the values of a map. Like the next four, it is a field that no class can declare. */
     static final String ELEMENTS = "[elements";
     static final String KEYS = "[keys";
     /** The object of which this one is a view, an iterator or an entry. */
     static final String BASE = "[base";
+    /** The functions that a container keeps, such as its comparator. */
+    static final String FUNCTION = "[function";
     /** The same object of an unknown class, under the other types to which it is cast. */
     static final String CASTS = "[casts";
     /** The type of the one primitive that is followed: a result of System.nanoTime. */

@@ -28,6 +28,8 @@ final class MapJudge {
     /** These two sets hold the keys and the values, with all their parts. */
     private final Set<Instance> keys;
     private final Set<Instance> values;
+    /** It describes a collection in the values whose copy may have another order, or is null. */
+    private final String unstable;
 
     MapJudge(Escapes escapes, Instance owner, String name, ClassInfo.Field field) {
         this.escapes = escapes;
@@ -43,6 +45,7 @@ final class MapJudge {
         keys = isDeclaredAsValue(1) ? Set.of()
                 : partsOf(node.objects.stream().flatMap(map -> map.targets(escapes.isSet(map) ? Instance.ELEMENTS : Instance.KEYS).stream()).toList());
         values = isSet() ? Set.of() : escapes.parts(node);
+        unstable = new Orderings(heap).unstableAmong(values);
     }
 
     private boolean isSet() {
@@ -125,8 +128,9 @@ final class MapJudge {
     }
 
     private String unlistedValue() {
-        return typesOf(values, field.mentionedTypes().stream().skip(2)).filter(type -> classes.role(type) != Role.LOGGER).filter(storedTypes::isUnlisted)
-                .findFirst().map(type -> "one holds " + PlainData.describe(type.replace('/', '.'))).orElse(null);
+        String what = typesOf(values, field.mentionedTypes().stream().skip(2)).filter(type -> classes.role(type) != Role.LOGGER)
+                .filter(storedTypes::isUnlisted).findFirst().map(type -> PlainData.describe(type.replace('/', '.'))).orElse(unstable);
+        return what == null ? null : "one holds " + what;
     }
 
     private String remark() {
@@ -184,8 +188,10 @@ final class MapJudge {
     private Traits traits() {
         // The worker follows the identity of mutable values itself.
         Stream<Instance> compared = Stream.concat(keys.stream(), values.stream().filter(escapes::isImmutable)).filter(heap.comparisons::include);
-        List<String> named = Stream.concat(compared, escapes.fixedParts(node).stream().filter(part -> !isInterchangeable(part)))
-                .filter(part -> !escapes.isPlain(part)).map(part -> part.type.replace('/', '.')).toList();
+        Stream<String> distinct = Stream.concat(compared, escapes.fixedParts(node).stream().filter(part -> !isInterchangeable(part)))
+                .filter(part -> !escapes.isPlain(part)).map(part -> part.type.replace('/', '.'));
+        // The finding of a shared map has no pin, so the worker must recognize these collections itself.
+        List<String> named = (unstable == null ? distinct : Stream.concat(distinct, PlainData.sortedOrHashedClasses())).toList();
         return new Traits(Set.of(), List.of(), List.of(), named, List.of())
                 .andIf(owner.isAssigned(name, Phase.EXECUTE), Traits.Flag.ASSIGNED)
                 .andIf(escapes.isWatched(node), Traits.Flag.SIZE_WATCHED)

@@ -68,7 +68,9 @@ final class StoredTypes {
 
     /** Returns the words that end the reason for a snapshot with some objects. They are empty if a restore is known to change nothing. */
     String remarkOnRestore(Set<Instance> objects) {
-        return objects.stream().map(object -> object.type).filter(this::isUnlisted).findFirst()
+        String unstable = new Orderings(heap).unstableAmong(objects);
+        String order = unstable == null ? "" : "; a restart fills anew " + unstable;
+        return order + objects.stream().map(object -> object.type).filter(this::isUnlisted).findFirst()
                 .map(type -> "; a restart gives what Java's serialization gives for " + PlainData.describe(type.replace('/', '.'))).orElse("");
     }
 

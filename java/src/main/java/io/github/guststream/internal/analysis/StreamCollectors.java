@@ -57,7 +57,8 @@ final class StreamCollectors {
             input.flowTo(group.elements());
             values.add(group);
         }
-        String ofValues = name.matches("m..By|reducing") ? "java/util/Optional" : "java/util/Collection";
+        String collection = name.matches("to.*Set") ? "java/util/Set" : "java/util/Collection";
+        String ofValues = name.matches("m..By|reducing") ? "java/util/Optional" : collection;
         collector.elements().add(call.create(keys == values ? ofValues : Containers.MAP));
         collector.elements().each(result -> {
             keys.flowTo(result.keys());

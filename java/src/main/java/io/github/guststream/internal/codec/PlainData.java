@@ -51,6 +51,11 @@ public final class PlainData {
                 HOLDERS.stream()).flatMap(classes -> classes);
     }
 
+    /** Returns the names of the listed collections that a copy fills by comparing or hashing their elements. */
+    public static Stream<String> sortedOrHashedClasses() {
+        return ContainerType.ALL.stream().filter(ContainerType::inspectsElements).map(container -> container.type().getName());
+    }
+
     /** Reports whether a class is on the list. */
     public static boolean has(Class<?> type) {
         return Layout.isScalar(type) || Layout.of(type).plain;

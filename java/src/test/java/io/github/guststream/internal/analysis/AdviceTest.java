@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.github.guststream.internal.analysis.Finding.How;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -83,6 +84,29 @@ class AdviceTest {
         map("InMap", How.PINNED_MAP, remark, writes + values, "", "m.put(k, new V());");
         map("Single", How.SNAPSHOT, remark, writes + "V m = new V();", "", "m.n++;");
         map("OnlyReads", How.PINNED_MAP, "not plain data", type.formatted("readObject", "Input") + values, "", "m.put(k, new V());");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> aCollectionWhoseElementsChangeIsNotPlainData(@TempDir Path dir) throws IOException {
+        String unstable = "sorted or hashed by objects which may change";
+        String job = "static class J implements Comparable<J> { int due; public int compareTo(J o) { return due - o.due; } %s } ";
+        String byValue = job.formatted("public boolean equals(Object o) { return ((J) o).due == due; } public int hashCode() { return due; }");
+        String collections = "Map<String, Collection<J>> m = new HashMap<>();";
+        String add = "J j = new J(); m.computeIfAbsent(k, x -> new %s<>()).add(j);";
+        for (String type : List.of("PriorityQueue", "TreeSet", "HashSet")) {
+            map("Changed" + type, How.PINNED_MAP, unstable, byValue + collections, "", add.formatted(type) + "j.due++;");
+            map("Unchanged" + type, How.TRACKED_MAP, "refers to", byValue + collections, "", add.formatted(type));
+        }
+        map("InList", How.TRACKED_MAP, "refers to", byValue + collections, "", add.formatted("ArrayList") + "j.due++;");
+        map("HashedByIdentity", How.TRACKED_MAP, "refers to", job.formatted("") + collections, "", add.formatted("HashSet") + "j.due++;");
+        String maps = "Map<String, Map<J, J>> m = new HashMap<>();";
+        String put = "J key = new J(); J value = new J(); m.computeIfAbsent(k, x -> new TreeMap<>()).put(key, value);";
+        map("ChangedKey", How.PINNED_MAP, unstable, byValue + maps, "", put + "key.due++;");
+        map("ChangedValue", How.TRACKED_MAP, "refers to", byValue + maps, "", put + "value.due++;");
+        map("ChangedComparator", How.PINNED_MAP, unstable, "Map<String, Set<String>> m = new HashMap<>(); int sign = 1;", "",
+                "m.computeIfAbsent(k, x -> new TreeSet<String>((a, b) -> sign * a.compareTo(b))).add(k); sign = -sign;");
+        map("InSnapshot", How.SNAPSHOT, unstable, byValue + "Queue<J> m = new PriorityQueue<>();", "", "m.add(new J()); m.peek().due++;");
         return bolts.tests(dir);
     }
 

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Examines the collections that place their elements or keys by comparing or hashing them. A copy places them anew, so it is the same as the original
+ * only if nothing has changed on which their places depend.
+ */
+final class Orderings {
+    private static final List<String> SORTED = List.of("java/util/SortedSet", "java/util/SortedMap", "java/util/PriorityQueue",
+            "java/util/concurrent/PriorityBlockingQueue");
+
+    private final Heap heap;
+    private final Classes classes;
+
+    Orderings(Heap heap) {
+        this.heap = heap;
+        classes = heap.classes;
+    }
+
+    boolean isSorted(Instance object) {
+        return SORTED.stream().anyMatch(type -> classes.is(object.type, type));
+    }
+
+    boolean isHashed(Instance object) {
+        boolean unique = classes.is(object.type, "java/util/Set") || classes.is(object.type, Containers.MAP);
+        return unique && !isSorted(object) && object.targets(Instance.BASE).isEmpty();
+    }
+
+    /** Returns the keys of a map, or the elements of another collection. */
+    Set<Instance> keysOf(Instance collection) {
+        return collection.targets(classes.is(collection.type, Containers.MAP) ? Instance.KEYS : Instance.ELEMENTS);
+    }
+
+    /** Describes one of some objects whose copy may have another order or find other elements. It returns null if there is none. */
+    String unstableAmong(Collection<Instance> objects) {
+        return objects.stream().filter(this::isUnstable).findFirst()
+                .map(object -> "a " + Member.simpleName(object.type) + " that is sorted or hashed by objects which may change").orElse(null);
+    }
+
+    private boolean isUnstable(Instance object) {
+        if (isSorted(object)) {
+            return mayChange(Stream.concat(keysOf(object).stream(), object.targets(Instance.FUNCTION).stream()));
+        }
+        return isHashed(object) && mayChange(keysOf(object).stream().filter(key -> !isHashedByIdentity(key)));
+    }
+
+    private boolean isHashedByIdentity(Instance key) {
+        if (key.type.startsWith("[") || classes.is(key.type, "java/lang/Enum")) {
+            return true;
+        }
+        return key.origin == null && classes.isConcrete(key.type) && Equality.isIdentity(classes, key.type);
+    }
+
+    /** Which fields the methods compare, compareTo and hashCode read is not known, so all that they can reach counts. */
+    private boolean mayChange(Stream<Instance> roots) {
+        return heap.reach(roots.toList(), null, part -> classes.role(part.type).isState()).stream().anyMatch(part -> part.changedLater);
+    }
+}

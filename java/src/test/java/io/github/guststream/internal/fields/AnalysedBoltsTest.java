@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.stream.IntStream;
+import org.apache.storm.tuple.MessageId;
+import org.apache.storm.tuple.Tuple;
+import org.junit.jupiter.api.Test;
+
+/** Bolts that could tell their objects from copies, in a task that has the real analysis and a cache of a few entries. */
+class AnalysedBoltsTest {
+    private static final int KEYS = 100;
+
+    private static Task keeping(String... paths) {
+        Task task = new Task();
+        FieldSettings settings = new FieldSettings(false, List.of(paths), false);
+        task.choices = user -> Selection.choose(user, "count", settings, FindingsCache.NONE, Receivers.UNKNOWN);
+        task.conf = Map.of(FieldSettings.VERSION, FieldSettings.KEYS_VERSION);
+        task.cacheBytes = 2000;
+        return task;
+    }
+
+    /** Runs and commits a tuple that has one number. */
+    private static void send(Task task, int number) {
+        task.wrapper.execute(Task.fake(Tuple.class, (method, args) -> switch (method) {
+            case "getMessageId" -> MessageId.makeRootId(1, 2);
+            case "getSourceComponent" -> "spout";
+            default -> number;
+        }));
+        task.idle();
+    }
+
+    private static void sendAllKeys(Task task) {
+        IntStream.range(0, KEYS).forEach(key -> send(task, key));
+    }
+
+    static final class Job implements Comparable<Job> {
+        int due;
+
+        Job(int due) {
+            this.due = due;
+        }
+
+        @Override
+        public int compareTo(Job other) {
+            return Integer.compare(due, other.due);
+        }
+    }
+
+    /** It postpones the head of each queue in place, so that job stays the head. */
+    static class Postponer extends Task.Bolt {
+        final Map<Integer, Queue<Job>> jobs = new HashMap<>();
+        long served;
+
+        @Override
+        public void execute(Tuple tuple) {
+            Queue<Job> queue = jobs.computeIfAbsent(tuple.getInteger(0), key -> new PriorityQueue<>());
+            if (queue.isEmpty()) {
+                queue.add(new Job(1));
+                queue.add(new Job(2));
+                queue.element().due += 60;
+            } else {
+                served += queue.remove().due;
+            }
+            collector.ack(tuple);
+        }
+    }
+
+    static final class SharingPostponer extends Postponer {
+        Queue<Job> last;
+
+        @Override
+        public void execute(Tuple tuple) {
+            super.execute(tuple);
+            last = jobs.get(tuple.getInteger(0));
+        }
+    }
+
+    private static void assertServesThePostponedJobs(Task task, Postponer bolt) {
+        task.start(bolt);
+        sendAllKeys(task);
+        sendAllKeys(task);
+        assertEquals(61L * KEYS, bolt.served);
+        Task.assertMentions(task.how("jobs"), "map, whose values stay on the heap", "PriorityQueue");
+    }
+
+    @Test
+    void aQueueWhoseHeadHasChangedKeepsItsOrder() {
+        assertServesThePostponedJobs(keeping("jobs"), new Postponer());
+        assertServesThePostponedJobs(keeping("jobs", "last"), new SharingPostponer());
+    }
+}
