@@ -209,9 +209,12 @@ final class FieldState {
         commits = 0;
     }
 
-    private void visit(Object mutable) {
-        boolean isEntry = links.visit(mutable) || shared.isShared(mutable, null);
-        if (!isEntry && mutable instanceof Replacement replacement) {
+    /** An immutable object is linked if the analysis has asked for that, and is otherwise no reason for a snapshot. */
+    private void visit(Object object) {
+        if (links.visit(object) || Codec.isImmutable(object)) {
+            return;
+        }
+        if (!shared.isShared(object, null) && object instanceof Replacement replacement) {
             replacement.table().needsSnapshots("another kept field refers to it");
         }
     }
