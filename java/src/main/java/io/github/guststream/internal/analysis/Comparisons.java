@@ -9,15 +9,23 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What the application's code compares by identity, and so could tell from a copy. */
 final class Comparisons {
     /** A string or a number may have one of these types too. */
     private static final Pattern GENERAL = Pattern.compile("java/(lang/(Object|Number|Comparable|CharSequence)|io/Serializable)");
+    /** These methods of the JDK and of collections call {@code equals} on their arguments. */
+    private static final Pattern SEARCHES = Pattern.compile("equals|deepEquals|get|count|frequency|disjoint|search|(contains|remove|retain).*|.*[iI]ndexOf");
 
     private final Heap heap;
     private final Classes classes;
     private final Node objects;
+    private final Orderings orderings;
+    /** The objects whose method {@code equals} is called, apart from the keys of hash tables. */
+    private final Node searched;
+    /** Those objects and keys with all that they hold. It is null until the finished heap is asked. */
+    private Set<Instance> equated;
     /** The classes of values, which the analysis does not follow. */
     private final Set<String> valueTypes = new HashSet<>();
     /** The operands of the comparisons whose types do not show whether they compare values. */
@@ -27,6 +35,8 @@ final class Comparisons {
         this.heap = heap;
         classes = heap.classes;
         objects = heap.node();
+        orderings = new Orderings(heap);
+        searched = heap.node();
     }
 
     /** Notes a comparison with == or !=. */
@@ -49,6 +59,32 @@ final class Comparisons {
         identityMap.keys().flowTo(objects);
         identityMap.elements().flowTo(objects);
         undecided.add(List.of(identityMap.keys()));
+    }
+
+    /** Notes a call for which {@link Containers} stands in. The receiver is null for a static method. */
+    void add(Call call, Instance receiver) {
+        String name = call.method().name();
+        if (name.equals("equals") || name.equals("distinct")) {
+            searched.add(receiver);
+        }
+        boolean byOrder = receiver != null && orderings.isTree(receiver);
+        if (!byOrder && SEARCHES.matcher(name).matches()) {
+            call.arguments().forEach(argument -> argument.flowTo(searched));
+        }
+    }
+
+    /** Reports whether the bolt compares an object by its identity, with == or through the method {@code equals} of Object. */
+    boolean useIdentityOf(Instance object, Instance bolt) {
+        if (include(object)) {
+            return true;
+        } else if (!Equality.isIdentity(classes, object.type)) {
+            return false;
+        }
+        if (equated == null) {
+            Stream<Instance> keys = heap.objects().stream().filter(orderings::isHashed).flatMap(table -> orderings.keysOf(table).stream());
+            equated = heap.reach(Stream.concat(searched.objects.stream(), keys).toList(), null, part -> part != bolt);
+        }
+        return equated.contains(object);
     }
 
     private boolean mayBeValue(Variable variable) {

@@ -74,6 +74,7 @@ final class Containers {
     /** The receiver is null for a static method. */
     void call(Call call, Instance receiver) {
         Member method = call.method();
+        heap.comparisons.add(call, receiver);
         if (receiver != null) {
             heap.containerCalls.computeIfAbsent(receiver, unused -> new LinkedHashSet<>(2)).add(method);
             receiver.scanned |= call.phase() == Phase.EXECUTE && SCANS.matcher(method.name()).matches();

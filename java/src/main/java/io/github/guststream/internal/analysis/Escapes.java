@@ -111,6 +111,13 @@ final class Escapes {
         return new Sharing(tolerable ? null : "a mutable part of its values is " + escape(mutable, field, true), holders, emitted);
     }
 
+    /** Returns the fields that also hold immutable parts of a map's values whose identity the bolt uses. A restore must not make two objects of one. */
+    List<String> holdersOfIdentities(Node field) {
+        Set<Instance> parts = parts(field);
+        parts.removeIf(part -> isPlain(part) || !isImmutable(part) || !heap.comparisons.useIdentityOf(part, bolt));
+        return bolt.fields.keySet().stream().filter(other -> holds(bolt, other, parts, field, true)).toList();
+    }
+
     private boolean hasSuperclass(Instance object) {
         return classes.lineage(object.type).stream().filter(type -> !Classes.isJdk(type.name())).count() > 1;
     }

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * How a field would be kept, and why. The holders and {@code emitted} are conditions, without which a shared map needs snapshots.
  *
- * @param holders the other fields that refer to its values, which must be kept in the snapshot
+ * @param holders the other fields that refer to its values, which must be kept in the snapshot. Those of a pinned map may also not be kept at all
  * @param emitted whether its values are emitted, so that no bolt which gets them may change them
  */
 public record Finding(String path, How how, String reason, List<String> holders, boolean emitted, Traits traits) {
@@ -50,10 +50,18 @@ public record Finding(String path, How how, String reason, List<String> holders,
 
     /** Returns the finding that holds if exactly some fields are kept. */
     public Finding among(List<Finding> kept) {
-        return holders.stream().filter(holder -> kept.stream().noneMatch(other -> other.path.equals(holder) && other.how == How.SNAPSHOT)).findFirst()
+        return holders.stream().filter(holder -> !canBeLinkedWith(holder, kept)).findFirst()
                 .map(holder -> new Finding(path, How.SNAPSHOT, "its values are also held by the field " + holder + ", which is not kept as a snapshot"))
                 .map(snapshot -> snapshot.with(traits))
                 .orElse(this);
+    }
+
+    /** A pinned map shares only immutable objects, so a holder that is not kept does no harm. */
+    private boolean canBeLinkedWith(String holder, List<Finding> kept) {
+        if (kept.stream().anyMatch(other -> other.path.equals(holder) && other.how == How.SNAPSHOT)) {
+            return true;
+        }
+        return how == How.PINNED_MAP && kept.stream().filter(Finding::canBeKept).noneMatch(other -> (other.path + ".").startsWith(holder + "."));
     }
 
     public boolean isConditional() {

@@ -99,10 +99,14 @@ final class MapJudge {
         }
         what += " of mutable values";
         Escapes.Sharing sharing = escapes.sharing(owner, name);
+        List<String> holders = escapes.holdersOfIdentities(node);
         String pin = escapes.pin(owner, name);
+        if (pin == null && !holders.isEmpty()) {
+            pin = "a part of them that the bolt compares with == is also held by the field " + holders.get(0);
+        }
         if (sharing == null) {
             return pin == null && unlisted == null ? new Finding(path, How.TRACKED_MAP, what + " that nothing else refers to" + remark())
-                    : new Finding(path, How.PINNED_MAP, what + ", which stay on the heap: " + (unlisted == null ? pin : unlisted));
+                    : new Finding(path, How.PINNED_MAP, what + ", which stay on the heap: " + (unlisted == null ? pin : unlisted), holders, false, Traits.NONE);
         } else if (sharing.obstacle() != null) {
             return new Finding(path, How.SNAPSHOT, sharing.obstacle());
         } else if (pin != null) {

@@ -3,7 +3,6 @@
 package io.github.guststream.internal.analysis;
 
 import java.util.Collection;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -12,9 +11,6 @@ import java.util.stream.Stream;
  * only if nothing has changed on which their places depend.
  */
 final class Orderings {
-    private static final List<String> SORTED = List.of("java/util/SortedSet", "java/util/SortedMap", "java/util/PriorityQueue",
-            "java/util/concurrent/PriorityBlockingQueue");
-
     private final Heap heap;
     private final Classes classes;
 
@@ -23,13 +19,18 @@ final class Orderings {
         classes = heap.classes;
     }
 
-    boolean isSorted(Instance object) {
-        return SORTED.stream().anyMatch(type -> classes.is(object.type, type));
+    /** Reports whether a collection finds its elements or keys by their order, and not with {@code equals}. */
+    boolean isTree(Instance object) {
+        return classes.is(object.type, "java/util/SortedSet") || classes.is(object.type, "java/util/SortedMap");
+    }
+
+    private boolean isSorted(Instance object) {
+        return isTree(object) || classes.is(object.type, "java/util/PriorityQueue") || classes.is(object.type, "java/util/concurrent/PriorityBlockingQueue");
     }
 
     boolean isHashed(Instance object) {
         boolean unique = classes.is(object.type, "java/util/Set") || classes.is(object.type, Containers.MAP);
-        return unique && !isSorted(object) && object.targets(Instance.BASE).isEmpty();
+        return unique && !isTree(object) && object.targets(Instance.BASE).isEmpty();
     }
 
     /** Returns the keys of a map, or the elements of another collection. */

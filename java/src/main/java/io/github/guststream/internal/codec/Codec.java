@@ -60,7 +60,7 @@ public final class Codec {
         this.substitution = substitution;
     }
 
-    /** Creates a codec for a bolt's fields. The visitor sees each mutable object before it is encoded. */
+    /** Creates a codec for a bolt's fields. The visitor sees each mutable object before it is encoded, and in a snapshot all of the user's objects. */
     public Codec(byte[] classes, Originals originals, Consumer<Object> visitor) {
         this.classTable = new ClassTable(classes);
         this.originals = originals;
@@ -314,8 +314,8 @@ public final class Codec {
         return originals;
     }
 
-    void visit(Object mutable) {
-        visitor.accept(mutable);
+    void visit(Object object) {
+        visitor.accept(object);
     }
 
     boolean takesBack(Object part) {

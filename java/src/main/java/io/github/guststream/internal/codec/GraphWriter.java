@@ -200,7 +200,8 @@ final class GraphWriter {
         if (inFixture || stored instanceof StoredLambda) {
             return;
         }
-        if (!layout.immutable) {
+        boolean mayBeLinked = mode == Mode.SNAPSHOT && layout.form == Layout.Form.FIELDS;
+        if (!layout.immutable || mayBeLinked) {
             codec.visit(value);
         }
         if (mode == Mode.VALUE) {

@@ -110,6 +110,19 @@ class AdviceTest {
         return bolts.tests(dir);
     }
 
+    @TestFactory
+    Stream<DynamicTest> twoMapsNeedASnapshotOnlyIfTheBoltUsesTheIdentityOfWhatTheyShare(@TempDir Path dir) throws IOException {
+        String maps = "static class V { final int n = 1; } Map<String, V> a = new HashMap<>(), b = new HashMap<>();";
+        String put = "V v = new V(); a.put(k, v); b.put(k, v);";
+        String together = "a SNAPSHOT, b SNAPSHOT";
+        fields("OnlyRead", "a PINNED_MAP, b PINNED_MAP", maps, put + "out.emit(new Values(a.get(k).n + b.get(k).n));");
+        fields("Compared", together, maps, put + "out.emit(new Values(a.get(k) == b.get(k)));");
+        fields("Equal", together, maps, put + "out.emit(new Values(a.get(k).equals(b.get(k))));");
+        fields("Searched", together, maps, put + "out.emit(new Values(b.containsValue(a.get(k))));");
+        fields("Hashed", together, maps, put + "Set<V> all = new HashSet<>(a.values()); all.addAll(b.values()); out.emit(new Values(all.size()));");
+        return bolts.tests(dir);
+    }
+
     private void scanned(String name, String execute) {
         map(name, How.COMPACT_MAP, "while there is room", "Map<String, Long> m = new HashMap<>();", "", COUNT + execute, Traits.Flag.SCANNED);
     }

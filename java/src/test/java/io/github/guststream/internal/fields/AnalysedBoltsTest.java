@@ -3,8 +3,10 @@
 package io.github.guststream.internal.fields;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.util.HashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -95,5 +97,52 @@ class AnalysedBoltsTest {
     void aQueueWhoseHeadHasChangedKeepsItsOrder() {
         assertServesThePostponedJobs(keeping("jobs"), new Postponer());
         assertServesThePostponedJobs(keeping("jobs", "last"), new SharingPostponer());
+    }
+
+    static final class Offer {
+        final int id;
+
+        Offer(int id) {
+            this.id = id;
+        }
+    }
+
+    /** The second tuple with a number cancels the offer that the first has made. */
+    static final class Book extends Task.Bolt {
+        final Map<Integer, Offer> byId = new HashMap<>();
+        final Queue<Offer> queue = new LinkedList<>();
+
+        @Override
+        public void execute(Tuple tuple) {
+            int id = tuple.getInteger(0);
+            if (byId.containsKey(id)) {
+                queue.remove(byId.remove(id));
+            } else {
+                Offer offer = new Offer(id);
+                byId.put(id, offer);
+                queue.add(offer);
+            }
+            collector.ack(tuple);
+        }
+    }
+
+    @Test
+    void anImmutableObjectInTwoFieldsIsOneObjectAfterARestart() {
+        Task task = keeping("byId", "queue");
+        task.start(new Book());
+        sendAllKeys(task);
+        Book next = task.start(new Book());
+        send(task, 0);
+        assertEquals(KEYS - 1, next.queue.size());
+        assertSame(next.byId.get(1), next.queue.element());
+        Task.assertMentions(task.how("byId"), "map, whose values stay on the heap");
+    }
+
+    @Test
+    void aHolderThatIsNotKeptCausesNoSnapshot() {
+        Task task = keeping("byId");
+        task.start(new Book());
+        send(task, 0);
+        Task.assertMentions(task.how("byId"), "map, whose values stay on the heap");
     }
 }
