@@ -44,6 +44,7 @@ public final class Fixtures {
 
     private record Step(Object object, long path) {}
 
+    private final Object bolt;
     private final Map<Object, Long> names = new IdentityHashMap<>();
     private final Map<Long, Object> objects = new HashMap<>();
     private final Set<Object> changing = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -52,12 +53,17 @@ public final class Fixtures {
     private final Map<Long, Object> copies = new ConcurrentHashMap<>();
     private volatile String missed;
 
-    Fixtures() {}
+    Fixtures(Object bolt) {
+        this.bolt = bolt;
+    }
 
-    /** Names all that a field leads to, without going through the bolt or the objects of its kept fields. */
+    /**
+     * Names all that a field leads to, without going through the bolt. If the bolt changes those objects, it also does not go through the stops, which
+     * are the objects of the kept fields. An object that never changes gets its name even if it is the first value of a kept field.
+     */
     public void add(String field, Object value, Change change, Collection<Object> stops) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        seen.addAll(stops);
+        seen.addAll(change == Change.NONE ? Collections.singleton(bolt) : stops);
         if (change == Change.KEPT) {
             seen.remove(value);
         }

@@ -38,7 +38,7 @@ public final class Originals {
     private final Map<Long, Object> objects = new HashMap<>();
     private final Map<Object, Object> replaced = new IdentityHashMap<>();
     private final Map<Object, Field> sentinels = new IdentityHashMap<>();
-    private final Fixtures fixtures = new Fixtures();
+    private final Fixtures fixtures;
     private final LargeFixtures largeFixtures;
     private final WriteMethods writeMethods;
     private boolean storesStandIns;
@@ -51,6 +51,7 @@ public final class Originals {
     public Originals(Object bolt, boolean internsStrings) {
         this.bolt = bolt;
         this.internsStrings = internsStrings;
+        fixtures = new Fixtures(bolt);
         largeFixtures = new LargeFixtures(this);
         writeMethods = new WriteMethods(bolt);
         if (bolt != null) {
@@ -144,7 +145,7 @@ public final class Originals {
         if (original == null || original == decoded || decoded == null || original.getClass() != decoded.getClass()) {
             return decoded;
         }
-        if (copy(decoded, original)) {
+        if (isUnchangedFixture(original, decoded) || copy(decoded, original)) {
             return original;
         }
         Long name = names.remove(original);
@@ -154,6 +155,19 @@ public final class Originals {
         }
         replaced.put(original, decoded);
         return decoded;
+    }
+
+    /** The bolt may compare a constant by identity, so one that cannot be filled, such as a Date, must stay if it has its stored content already. */
+    private boolean isUnchangedFixture(Object original, Object decoded) {
+        if (!fixtures.has(original)) {
+            return false;
+        }
+        try {
+            Codec codec = new Codec(null, new Originals(bolt), mutable -> { });
+            return Arrays.equals(codec.encode(original), codec.encode(decoded));
+        } catch (CodecException e) {
+            return false;
+        }
     }
 
     @SuppressWarnings("unchecked")

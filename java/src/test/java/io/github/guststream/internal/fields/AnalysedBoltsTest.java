@@ -3,14 +3,17 @@
 package io.github.guststream.internal.fields;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import java.util.Date;
 import java.util.HashMap;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.storm.tuple.MessageId;
 import org.apache.storm.tuple.Tuple;
@@ -144,5 +147,42 @@ class AnalysedBoltsTest {
         task.start(new Book());
         send(task, 0);
         Task.assertMentions(task.how("byId"), "map, whose values stay on the heap");
+    }
+
+    /** Its fields begin with a constant and with objects that exist after prepare. A positive number replaces them. */
+    static final class Alarm extends Task.Bolt {
+        static final Date NEVER = new Date(0);
+        final List<Pattern> patterns = List.of(Pattern.compile("a"), Pattern.compile("b"));
+        final List<Offer> offers = List.of(new Offer(1), new Offer(2));
+        Date first = NEVER;
+        Pattern pattern = patterns.get(0);
+        Offer offer = offers.get(0);
+
+        @Override
+        public void execute(Tuple tuple) {
+            int number = tuple.getInteger(0);
+            if (number > 0) {
+                first = new Date(0);
+                pattern = patterns.get(1);
+                offer = offers.get(1);
+            }
+            collector.ack(tuple);
+        }
+    }
+
+    @Test
+    void aFieldsFirstValueKeepsItsIdentity() {
+        Task task = keeping("first", "pattern", "offer");
+        task.start(new Alarm());
+        send(task, 0);
+        Alarm next = task.start(new Alarm());
+        assertSame(Alarm.NEVER, next.first);
+        assertSame(next.patterns.get(0), next.pattern);
+        assertSame(next.offers.get(0), next.offer);
+        send(task, 1);
+        Alarm last = task.start(new Alarm());
+        assertNotSame(Alarm.NEVER, last.first);
+        assertSame(last.patterns.get(1), last.pattern);
+        assertSame(last.offers.get(1), last.offer);
     }
 }
