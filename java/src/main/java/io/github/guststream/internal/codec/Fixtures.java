@@ -39,7 +39,9 @@ public final class Fixtures {
         /** The bolt changes them, so their stored content is restored into them. */
         RESTORED,
         /** The bolt changes them, and they are kept with the field itself. Only the immutable ones get names. */
-        KEPT
+        KEPT,
+        /** The field is static and final, and the bolt may change them. Only its own object gets a name, and no task restores what all share. */
+        SHARED
     }
 
     private record Step(Object object, long path) {}
@@ -58,12 +60,13 @@ public final class Fixtures {
     }
 
     /**
-     * Names all that a field leads to, without going through the bolt. If the bolt changes those objects, it also does not go through the stops, which
-     * are the objects of the kept fields. An object that never changes gets its name even if it is the first value of a kept field.
+     * Names all that a field leads to, without going through the bolt. If a restore fills those objects, it also does not go through the stops, which
+     * are the objects of the kept fields. Any other object gets its name even if it is the first value of a kept field.
      */
     public void add(String field, Object value, Change change, Collection<Object> stops) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        seen.addAll(change == Change.NONE ? Collections.singleton(bolt) : stops);
+        boolean restored = change == Change.RESTORED || change == Change.KEPT;
+        seen.addAll(restored ? stops : Collections.singleton(bolt));
         if (change == Change.KEPT) {
             seen.remove(value);
         }
@@ -73,7 +76,9 @@ public final class Fixtures {
             try {
                 if (!Codec.isPlain(step.object) && seen.add(step.object)) {
                     name(step, change);
-                    follow(step, open);
+                    if (change != Change.SHARED) {
+                        follow(step, open);
+                    }
                 }
             } catch (LinkageError | ConcurrentModificationException e) {
                 continue; // What has no name stays on the heap if its identity matters.

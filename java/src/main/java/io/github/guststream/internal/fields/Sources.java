@@ -30,7 +30,8 @@ final class Sources {
         Set<String> changing = traits.stream().flatMap(each -> each.changingSources().stream()).collect(Collectors.toSet());
         Comparator<String> constantsFirst = Comparator.comparing(source -> !source.startsWith(Traits.STATIC));
         traits.stream().flatMap(each -> each.sources().stream()).distinct().sorted(constantsFirst.thenComparing(Comparator.naturalOrder())).forEach(source -> {
-            Fixtures.Change change = changing.contains(source) ? Fixtures.Change.RESTORED : Fixtures.Change.NONE;
+            Fixtures.Change ifChanging = source.startsWith(Traits.STATIC) ? Fixtures.Change.SHARED : Fixtures.Change.RESTORED;
+            Fixtures.Change change = changing.contains(source) ? ifChanging : Fixtures.Change.NONE;
             boolean kept = fields.keySet().stream().anyMatch(path -> overlap(path, source));
             fixtures.add(source, read(bolt, source), kept ? Fixtures.Change.KEPT : change, stops);
         });
