@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.analysis;
 
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -31,8 +32,15 @@ final class Constants {
     Traits of(String path, List<Instance> chain, Node field) {
         Set<Instance> content = heap.reach(field.objects, null, object -> !chain.contains(object) && !classes.is(object.type, "java/lang/Enum"));
         content.removeIf(object -> object.createdLater);
-        List<Source> candidates = new ArrayList<>(sources(heap.statics, Traits.STATIC));
-        candidates.removeIf(Source::changes); // All tasks share such an object, so no task may restore it.
+        List<Source> candidates = new ArrayList<>();
+        for (Source source : sources(heap.statics, Traits.STATIC)) {
+            if (!source.changes) {
+                candidates.add(source);
+            } else if (isFinal(source)) {
+                // A placeholder seems to change with the objects that replace it. What it holds may depend on other tasks, and gets no names.
+                candidates.add(new Source(source.name, source.field, source.field.objects, true));
+            }
+        }
         String prefix = "";
         for (int i = 0; i < chain.size(); i++) {
             candidates.addAll(sources(chain.get(i), prefix));
@@ -42,6 +50,12 @@ final class Constants {
                 .filter(source -> !Collections.disjoint(source.objects, content)).toList();
         return new Traits(Set.of(), found.stream().map(Source::name).toList(), found.stream().filter(Source::changes).map(Source::name).toList(),
                 List.of(), List.of());
+    }
+
+    private boolean isFinal(Source ofStatic) {
+        int dot = ofStatic.name.lastIndexOf('.');
+        ClassInfo.Field declared = classes.field(ofStatic.name.substring(Traits.STATIC.length(), dot).replace('.', '/'), ofStatic.name.substring(dot + 1));
+        return declared != null && Modifier.isFinal(declared.access());
     }
 
     /** Returns the objects of known classes outside the JDK that never change, and that certainly get a name in a field. */

@@ -185,4 +185,39 @@ class AnalysedBoltsTest {
         assertSame(last.patterns.get(1), last.pattern);
         assertSame(last.offers.get(1), last.offer);
     }
+
+    static final class Account {
+        long balance;
+    }
+
+    /** The first tuple with a number opens an account, and each further one pays into it. */
+    static final class Bank extends Task.Bolt {
+        static final Account UNUSED = new Account();
+        final Map<Integer, Account> accounts = new HashMap<>();
+
+        @Override
+        public void execute(Tuple tuple) {
+            Account account = accounts.putIfAbsent(tuple.getInteger(0), UNUSED);
+            if (account == UNUSED) {
+                account = new Account();
+                accounts.put(tuple.getInteger(0), account);
+            }
+            if (account != null) {
+                account.balance++;
+            }
+            collector.ack(tuple);
+        }
+    }
+
+    @Test
+    void aPlaceholderThatSeemsToChangeKeepsItsIdentity() {
+        Task task = keeping("accounts");
+        task.start(new Bank());
+        sendAllKeys(task);
+        Bank next = task.start(new Bank());
+        send(task, 0);
+        assertEquals(1, next.accounts.get(0).balance);
+        assertSame(Bank.UNUSED, next.accounts.get(1));
+        assertEquals(0, Bank.UNUSED.balance);
+    }
 }
