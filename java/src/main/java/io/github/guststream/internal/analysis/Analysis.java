@@ -317,6 +317,9 @@ public final class Analysis {
     private Finding judge(String path, List<Instance> chain, ClassInfo.Field field) {
         Node node = last(chain).field(classes.key(last(chain).type, field.member()));
         Finding finding = judgeContent(path, chain, field);
+        if (finding.canBeKept()) {
+            finding = finding.withRemark(storedTypes.remarkOnViews(data(node.objects, chain)));
+        }
         if (finding.how() == How.SNAPSHOT) {
             finding = new Finding(path, How.SNAPSHOT, finding.reason() + storedTypes.remarkOnRestore(data(node.objects, chain)));
         }

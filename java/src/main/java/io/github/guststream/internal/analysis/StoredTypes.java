@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -64,6 +65,22 @@ final class StoredTypes {
     String remarkOnCommit(Set<Instance> objects) {
         return objects.stream().map(object -> object.type).distinct().flatMap(this::serialMethods).filter(method -> WriteMethods.NAMES.contains(method.name()))
                 .findFirst().map(method -> "; commits call " + method + ", which must change nothing").orElse("");
+    }
+
+    /** Returns the words that end the reason for a field with some objects. They are empty if all its views still follow their bases after a restart. */
+    String remarkOnViews(Set<Instance> objects) {
+        return objects.stream().flatMap(view -> view.targets(Instance.BASE).stream().map(base -> copiedView(view, base))).filter(Objects::nonNull)
+                .findFirst().map(what -> "; after a restart, " + what).orElse("");
+    }
+
+    /** The codec cannot find the map of an entry, and knows only the sublists of an ArrayList. */
+    private String copiedView(Instance view, Instance base) {
+        if (view.type.equals(Containers.ENTRY)) {
+            return "a Map.Entry in it is a copy that no longer follows its map";
+        }
+        boolean hasSublists = heap.containerCalls.getOrDefault(base, Set.of()).stream().anyMatch(method -> method.name().equals("subList"));
+        boolean copied = hasSublists && view.type.equals("java/util/List") && !classes.is(base.type, "java/util/ArrayList");
+        return copied ? "a sublist in it may be a copy that no longer follows its list" : null;
     }
 
     /** Returns the words that end the reason for a snapshot with some objects. They are empty if a restore is known to change nothing. */

@@ -123,6 +123,19 @@ class AdviceTest {
         return bolts.tests(dir);
     }
 
+    @TestFactory
+    Stream<DynamicTest> saysWhichViewsARestartTurnsIntoCopies(@TempDir Path dir) throws IOException {
+        String totals = "Map<String, Long> totals = new HashMap<>(); ";
+        String add = "totals.merge(k, 1L, Long::sum);";
+        String leader = "Collections.max(totals.entrySet(), Map.Entry.comparingByValue())";
+        map("Leader", How.SNAPSHOT, "no longer follows its map", totals + "Map.Entry<String, Long> m;", "", add + "m = " + leader + ";");
+        map("Ranking", How.SNAPSHOT, "no longer follows its map", totals + "List<Object> m;", "", add + "m = new ArrayList<>(totals.entrySet());");
+        map("OwnEntry", How.SNAPSHOT, "not a map or a set", totals + "Object m;", "", add + "m = new AbstractMap.SimpleEntry<>(k, totals.get(k));");
+        map("OfLinkedList", How.SNAPSHOT, "no longer follows its list", "List<String> all = new LinkedList<>(), m;", "", "all.add(k); m = all.subList(0, 1);");
+        map("OfArrayList", How.SNAPSHOT, "not a map or a set", "List<String> all = new ArrayList<>(), m;", "", "all.add(k); m = all.subList(0, 1);");
+        return bolts.tests(dir);
+    }
+
     private void scanned(String name, String execute) {
         map(name, How.COMPACT_MAP, "while there is room", "Map<String, Long> m = new HashMap<>();", "", COUNT + execute, Traits.Flag.SCANNED);
     }
