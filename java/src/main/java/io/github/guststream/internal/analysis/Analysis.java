@@ -130,8 +130,9 @@ public final class Analysis {
             return finding;
         }
         String reason = "it holds an object that Java can neither open nor serialize (" + type + ")";
-        return finding.has(Traits.Flag.NEWLY_SELECTED) ? new Finding(finding.path(), How.NOT_COVERED, reason)
-                : new Finding(finding.path(), How.REFUSED, reason).with(Traits.of(Traits.Flag.UNADVISED));
+        boolean dispensable = finding.has(Traits.Flag.NEWLY_SELECTED) && finding.traits().guards().isEmpty();
+        return dispensable ? new Finding(finding.path(), How.NOT_COVERED, reason)
+                : new Finding(finding.path(), How.REFUSED, reason).with(finding.traits()).with(Traits.of(Traits.Flag.UNADVISED));
     }
 
     private Uses uses() {

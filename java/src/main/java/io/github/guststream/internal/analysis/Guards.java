@@ -66,22 +66,37 @@ final class Guards {
         }
     }
 
-    /** A guard that is state anyway is restored, so the tools that only its set-up creates would be missing. */
+    /** A guard that is state anyway is restored, so the objects that only its set-up creates would be missing unless they are kept too. */
     private void examineKept(Finding guard) {
         Member field = places.get(guard.path()).field;
         boolean testsWhetherSet = field.type().equals("Z") || !Member.isPrimitive(field.type());
-        List<Finding> tools = found.stream().filter(finding -> finding.reason().equals(Analysis.TOOLS)).toList();
-        SetUps.SetUp setUp = testsWhetherSet && !tools.isEmpty() ? setUps.behind(field) : null;
+        List<Finding> unkept = found.stream().filter(this::isNullAfterRestore).toList();
+        SetUps.SetUp setUp = testsWhetherSet && !unkept.isEmpty() ? setUps.behind(field) : null;
         if (setUp == null || !setUp.assigned.contains(field)) {
             return;
         }
-        for (Finding tool : tools) {
-            Member member = places.get(tool.path()).field;
+        for (Finding finding : unkept) {
+            Member member = places.get(finding.path()).field;
             if (setUp.assigned.contains(member) && setUps.behind(member) == null) {
-                replace(new Finding(tool.path(), How.REFUSED, "execute sets it up together with the field " + guard.path()
-                        + ", and would not do so again once that is restored").with(Traits.of(Traits.Flag.UNADVISED)));
+                replace(keptOrRefused(finding, guard.path()));
             }
         }
+    }
+
+    private boolean isNullAfterRestore(Finding finding) {
+        boolean unkept = finding.how() == How.NOT_COVERED || finding.isLeftOut();
+        Place place = places.get(finding.path());
+        return unkept && place != null && !Member.isPrimitive(place.field.type()) && !finding.reason().equals(Analysis.TEMPORARY);
+    }
+
+    /** A statistic can be stored, and any other field that is not kept cannot. */
+    private static Finding keptOrRefused(Finding finding, String guard) {
+        String reason = "execute sets it up together with the field " + guard + ", and would not do so again once that is restored";
+        if (!finding.isLeftOut()) {
+            return new Finding(finding.path(), How.REFUSED, reason).with(Traits.of(Traits.Flag.UNADVISED));
+        }
+        return new Finding(finding.path(), How.SNAPSHOT, reason).with(finding.traits())
+                .with(new Traits(Set.of(Traits.Flag.NEWLY_SELECTED), List.of(), List.of(), List.of(), List.of(guard)));
     }
 
     private static boolean isRefusedByAllReleases(Finding finding) {

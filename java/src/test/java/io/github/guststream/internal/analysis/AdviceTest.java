@@ -49,6 +49,12 @@ class AdviceTest {
         String socket = LAZY + "java.net.Socket s; public void cleanup() { if (s != null) s.toString(); }";
         fields("Connects", "m COMPACT_MAP, s REFUSED", socket, "if (s == null) { s = new java.net.Socket(); m = new HashMap<>(); }" + COUNT);
         fields("ConnectsWithMap", "m COMPACT_MAP, s REFUSED", socket, "if (m == null) { s = new java.net.Socket(); m = new HashMap<>(); }" + COUNT);
+        String withMap = "if (m == null) { x = %s; m = new HashMap<>(); }" + COUNT;
+        fields("LambdaWithMap", "m COMPACT_MAP, x REFUSED", LAZY + "IntPredicate x;", withMap.formatted("n -> n > 5") + "out.emit(new Values(x.test(1)));");
+        fields("LocalWithMap", "m COMPACT_MAP, x REFUSED", LAZY + "ThreadLocal<String> x;", withMap.formatted("new ThreadLocal<>()") + "x.set(k);");
+        fields("StatisticWithMap", "m COMPACT_MAP, x SNAPSHOT", LAZY + "AtomicLong x;", withMap.formatted("new AtomicLong()") + "x.incrementAndGet();");
+        fields("LambdaApart", "m COMPACT_MAP, x NOT_COVERED", LAZY + "IntPredicate x;",
+                "if (x == null) x = n -> n > 5; if (m == null) m = new HashMap<>(); out.emit(new Values(x.test(1)));" + COUNT);
         fields("ConnectsApart", "m COMPACT_MAP, s NOT_COVERED", socket,
                 "if (s == null) s = new java.net.Socket(); if (m == null) m = new HashMap<>();" + COUNT);
         fields("Temporary", "m SNAPSHOT, l NOT_COVERED", "Map<String, List<String>> m = new TreeMap<>(); List<String> l;",
