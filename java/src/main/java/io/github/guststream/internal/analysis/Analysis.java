@@ -6,6 +6,7 @@ import io.github.guststream.internal.analysis.Finding.How;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,6 +45,8 @@ public final class Analysis {
     private final StoredTypes storedTypes;
     /** The changed fields by their paths, including the fields of helpers that are kept whole. */
     private final Map<String, Guards.Place> places = new LinkedHashMap<>();
+    /** The paths of the fields that {@code execute} changes only by advancing them, such as iterators. */
+    private final Set<String> cursors = new HashSet<>();
     private List<Finding> changed;
     private boolean tooLarge;
     private Uses uses;
@@ -114,7 +117,8 @@ public final class Analysis {
         found.clear();
         selected.forEach(finding -> found.add(isSpout() ? finding : unlessUnstorable(finding.among(selected))));
         for (String name : heap.statics.fields.keySet()) {
-            if (changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
+            boolean changing = changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) || advances(List.of(bolt, heap.statics), name);
+            if (changing && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
                 found.add(new Finding(Member.simpleName(name), How.NOT_COVERED, "it is static, so all tasks of a worker share it"));
             }
         }
@@ -130,7 +134,7 @@ public final class Analysis {
             return finding;
         }
         String reason = "it holds an object that Java can neither open nor serialize (" + type + ")";
-        boolean dispensable = finding.has(Traits.Flag.NEWLY_SELECTED) && finding.traits().guards().isEmpty();
+        boolean dispensable = finding.has(Traits.Flag.NEWLY_SELECTED) && finding.traits().guards().isEmpty() && !cursors.contains(finding.path());
         return dispensable ? new Finding(finding.path(), How.NOT_COVERED, reason)
                 : new Finding(finding.path(), How.REFUSED, reason).with(finding.traits()).with(Traits.of(Traits.Flag.UNADVISED));
     }
@@ -188,14 +192,23 @@ public final class Analysis {
             Role role = classes.role(field.member().type());
             boolean changing = changes(chain, name, Phase.EXECUTE) || changes(chain, name, Phase.THREAD);
             boolean view = changing && !owner.isAssigned(name, Phase.EXECUTE) && isViewOfSibling(owner, name);
-            if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !changing || view) {
+            boolean written = changing && !view;
+            boolean listed = written || advances(chain, name);
+            if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !listed) {
                 continue;
             }
             Finding stateless = withoutState(prefix + name, owner, name, field);
             places.put(prefix + name, new Guards.Place(field.member(), isStorableTool(chain, name, field)));
-            found.addAll(stateless == null ? wholeOrParts(prefix + name, chain, name, field) : List.of(stateless));
+            List<Finding> ofField = stateless == null ? wholeOrParts(prefix + name, chain, name, field) : List.of(stateless);
+            ofField.forEach(finding -> found.add(written ? finding : asCursor(finding)));
         }
         return found;
+    }
+
+    /** Releases up to 0.5.0 have not seen that such a field changes, and have kept the bolt's other fields. */
+    private Finding asCursor(Finding finding) {
+        cursors.add(finding.path());
+        return finding.with(Traits.of(Traits.Flag.NEWLY_SELECTED).andIf(finding.how() == How.REFUSED, Traits.Flag.UNADVISED));
     }
 
     /** Returns the finding for a field that changes and yet holds no state, or else null. */
@@ -407,6 +420,10 @@ public final class Analysis {
 
     private boolean changes(List<Instance> chain, String name, Phase phase) {
         return last(chain).isAssigned(name, phase) || data(last(chain).targets(name), chain).stream().anyMatch(object -> object.isChanged(phase));
+    }
+
+    private boolean advances(List<Instance> chain, String name) {
+        return data(last(chain).targets(name), chain).stream().anyMatch(object -> object.advanced);
     }
 
     /** Returns the data that some objects reach, without going back through their owners. */

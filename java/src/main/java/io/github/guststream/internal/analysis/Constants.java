@@ -88,6 +88,6 @@ final class Constants {
     /** The methods of a tool are not analysed, and a new tool is as good as the old one. */
     private boolean changes(Instance object) {
         boolean unseen = object.unseenMethod != null && classes.role(object.type) == Role.DATA;
-        return unseen || Stream.of(Phase.EXECUTE, Phase.THREAD, Phase.INIT_STATE).anyMatch(object::isChanged);
+        return unseen || object.advanced || Stream.of(Phase.EXECUTE, Phase.THREAD, Phase.INIT_STATE).anyMatch(object::isChanged);
     }
 }

@@ -46,7 +46,7 @@ final class Containers {
         collectors = new StreamCollectors(heap, callbacks);
     }
 
-    /** Judges by its name whether a method changes its receiver. */
+    /** Judges by its name whether a method changes what its receiver holds. {@link Reads} decides about the other methods. */
     static boolean changes(Member method) {
         return CHANGES.matcher(method.name()).matches();
     }
@@ -77,6 +77,7 @@ final class Containers {
         heap.comparisons.add(call, receiver);
         if (receiver != null) {
             heap.containerCalls.computeIfAbsent(receiver, unused -> new LinkedHashSet<>(2)).add(method);
+            receiver.advanced |= call.phase() == Phase.EXECUTE && advances(method);
             receiver.scanned |= call.phase() == Phase.EXECUTE && SCANS.matcher(method.name()).matches();
         }
         if (receiver == null) {
@@ -102,6 +103,11 @@ final class Containers {
                 callOn(call, callbacks.iterated(call, receiver));
             }
         }
+    }
+
+    private boolean advances(Member method) {
+        boolean ofJdk = Classes.isJdk(method.owner()) || classes.is(method.owner(), "java/util/Iterator");
+        return ofJdk && !method.isConstructor() && !changes(method) && !Reads.include(method);
     }
 
     private void callOn(Call call, Instance receiver) {

@@ -43,6 +43,8 @@ final class Instance {
     boolean createdLater;
     /** Whether code other than its constructor changes it after {@code prepare}. */
     boolean changedLater;
+    /** Whether {@code execute} calls a method that stores nothing in it and is none of the {@link Reads}. That does not change the base of a view. */
+    boolean advanced;
     /** Whether the code casts it to ConcurrentHashMap or to the class of its key set. */
     boolean castToConcurrentClass;
     /** One of its methods that is called and not analysed, or null. */

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 /** Tells from the names of classes what the worker's codec will decide. It loads only the JDK's classes, and asks the codec about those. */
 final class StoredTypes {
     private static final Pattern SERIAL_METHODS = Pattern.compile("writeObject|readObject|writeReplace|readResolve|writeExternal");
-    private static final Pattern CURSORS = Pattern.compile("java/util/(.*[iI]terator|Enumeration|stream/\\w*Stream)");
+    private static final Pattern CURSORS = Pattern.compile("java/util/(.*[iI]terator(\\$Of\\w+)?|Enumeration|stream/\\w*Stream)"
+            + "|java/nio/(?!ByteBuffer)\\w*Buffer");
 
     private final Heap heap;
     private final Classes classes;

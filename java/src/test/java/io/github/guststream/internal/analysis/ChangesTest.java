@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -59,6 +60,25 @@ class ChangesTest {
                 "seen = " + guava + "hash.BloomFilter.create(" + guava + "hash.Funnels.longFunnel(), 100);", "seen.put(1L);");
         expect("Rotating", "m SNAPSHOT", "org.apache.storm.utils.RotatingMap<String, Long> m = new org.apache.storm.utils.RotatingMap<>(2);",
                 "", "m.rotate();");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> anyMethodThatIsNotKnownToReadChangesItsObject(@TempDir Path dir) throws IOException {
+        String emit = "out.emit(new Values(%s));";
+        expect("Sequence", "x REFUSED", "Iterator<Integer> x;", "x = IntStream.iterate(1, n -> n + 1).iterator();", emit.formatted("x.next()"));
+        expect("OverSibling", "x REFUSED", "List<String> all = new ArrayList<>(); Iterator<String> x;", "x = all.iterator();", emit.formatted("x.next()"));
+        expect("Tokens", "x REFUSED", "StringTokenizer x = new StringTokenizer(\"a b\");", "", emit.formatted("x.nextToken()"));
+        expect("Latch", "x REFUSED", "CountDownLatch x = new CountDownLatch(5);", "", "x.countDown();" + emit.formatted("x.getCount()"));
+        String buffer = "java.nio.ByteBuffer x = java.nio.ByteBuffer.allocate(64);";
+        expect("RelativeGet", "x SNAPSHOT", buffer, "", emit.formatted("x.getInt()"));
+        expect("OfNumbers", "x REFUSED", "java.nio.IntBuffer x = java.nio.IntBuffer.allocate(64);", "", emit.formatted("x.get()"));
+        expect("AbsoluteGet", "", buffer, "", emit.formatted("x.getInt(4) + x.position() + x.duplicate().get()"));
+        expect("Tables", "", "TreeMap<String, Long> m = new TreeMap<>(); List<String> all = new ArrayList<>(); BitSet bits = new BitSet(); TimeUnit unit;",
+                "unit = TimeUnit.SECONDS;", "for (String s : all) m.floorEntry(s).getValue(); for (Long n : m.headMap(k).values()) unit.sleep(n);"
+                + "all.stream().sorted().count(); all.subList(0, 1).listIterator().next(); bits.nextSetBit(m.size());");
+        bolts.add("BesideState", "long n; Iterator<Integer> x;", "x = Arrays.asList(1).iterator();", emit.formatted("n += x.next()"),
+                analysis -> assertEquals(Set.of(Traits.Flag.UNADVISED, Traits.Flag.NEWLY_SELECTED), analysis.changedFields().get(1).traits().flags()));
         return bolts.tests(dir);
     }
 
