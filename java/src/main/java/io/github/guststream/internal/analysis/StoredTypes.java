@@ -20,6 +20,8 @@ final class StoredTypes {
     private static final Pattern SERIAL_METHODS = Pattern.compile("writeObject|readObject|writeReplace|readResolve|writeExternal");
     private static final Pattern CURSORS = Pattern.compile("java/util/(.*[iI]terator(\\$Of\\w+)?|Enumeration|stream/\\w*Stream)"
             + "|java/nio/(?!ByteBuffer)\\w*Buffer");
+    /** These values have no class of their own that {@link #load} could ask the codec about. */
+    private static final Set<String> UNLISTED_VALUES = Set.of("java/nio/file/Path", "java/time/Clock", "java/time/InstantSource");
 
     private final Heap heap;
     private final Classes classes;
@@ -47,7 +49,7 @@ final class StoredTypes {
         if (loaded != null) {
             return loaded != Object.class && !PlainData.has(loaded);
         } else if (Classes.isJdk(type) || classes.is(type, "java/lang/Enum") || type.equals("org/apache/storm/tuple/Values")) {
-            return false;
+            return UNLISTED_VALUES.contains(type);
         }
         boolean serialized = serialMethods(type).findAny().isPresent();
         boolean extendsJdk = classes.lineage(type).stream().map(owner -> load(owner.name())).anyMatch(parent -> parent != null && parent != Object.class);

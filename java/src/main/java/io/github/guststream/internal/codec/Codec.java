@@ -294,6 +294,8 @@ public final class Codec {
             return view.rebuild();
         } else if (decoded instanceof StoredLambda lambda) {
             return lambda.rebuild();
+        } else if (decoded instanceof StoredPath path) {
+            return path.rebuild();
         }
         return substitution == null ? decoded : substitution.resolve((Record) decoded);
     }

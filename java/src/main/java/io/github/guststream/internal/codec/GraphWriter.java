@@ -4,6 +4,7 @@ package io.github.guststream.internal.codec;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -127,7 +128,13 @@ final class GraphWriter {
         if (byName(value, layout, path)) {
             return;
         }
-        if (mode != Mode.SURVEY && codec.originals().hasBolt() && needsStandIn(value, layout)) {
+        StoredPath storedPath = layout.form == Layout.Form.REFUSED && codec.originals().storesStandIns() ? StoredPath.of(value) : null;
+        if (storedPath != null) {
+            // The text of a path may omit bytes that are not valid in the encoding of file names.
+            unlistIf(true, PlainData.describe(Path.class.getName()));
+            stored = storedPath;
+            layout = Layout.of(StoredPath.class);
+        } else if (mode != Mode.SURVEY && codec.originals().hasBolt() && needsStandIn(value, layout)) {
             stored = standIn(value, layout);
             layout = Layout.of(stored.getClass());
         }
@@ -200,7 +207,7 @@ final class GraphWriter {
         if (inFixture || stored instanceof StoredLambda) {
             return;
         }
-        boolean mayBeLinked = mode == Mode.SNAPSHOT && layout.form == Layout.Form.FIELDS;
+        boolean mayBeLinked = mode == Mode.SNAPSHOT && stored == value && layout.form == Layout.Form.FIELDS;
         if (!layout.immutable || mayBeLinked) {
             codec.visit(value);
         }

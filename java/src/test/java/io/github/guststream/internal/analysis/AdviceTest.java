@@ -165,6 +165,8 @@ class AdviceTest {
     Stream<DynamicTest> saysWhatStaysOnTheHeap(@TempDir Path dir) throws IOException {
         String counts = "Map<String, Long> m = new HashMap<>(); ";
         map("Bits", How.PINNED_MAP, "BitSet, which is not plain data", "Map<String, BitSet> m = new HashMap<>();", "", "m.put(k, new BitSet());");
+        map("Paths", How.PINNED_MAP, "Path, which is not plain data", "Map<String, java.nio.file.Path> m = new HashMap<>();", "",
+                "m.put(k, java.nio.file.Paths.get(k));");
         map("Boxes", How.PINNED_MAP, "with ==", counts, "", "if (m.get(k) == m.get(\"\")) " + COUNT, Traits.Flag.COMPARED);
         map("Stream", How.COMPACT_MAP, "refers to", counts, "", "if (t.getSourceStreamId() == \"a\") " + COUNT);
         map("Gauge", How.COMPACT_MAP, "refers to", counts, "context.registerGauge(\"n\", m::size);", COUNT, Traits.Flag.SIZE_WATCHED);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.github.guststream.internal.store.Keys;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -101,6 +102,12 @@ class RestoreTest {
         Sample bolt = task.start(new Sample());
         task.commit(() -> action.accept(bolt));
         return task.start(new Sample());
+    }
+
+    private static Task ofNewestVersion(String... paths) {
+        Task task = new Task(paths);
+        task.conf = Map.of(FieldSettings.VERSION, FieldSettings.KEYS_VERSION);
+        return task;
     }
 
     @Test
@@ -206,6 +213,23 @@ class RestoreTest {
         });
         assertSame(next, ((Sample.Inner) next.counts.get("a")).bolt());
         assertEquals("ccc bb", next.longest.remove() + " " + next.longest.remove());
+    }
+
+    @Test
+    void pathsAreKept() {
+        Task task = ofNewestVersion("counts", "extra");
+        Path day = Path.of("archive", "day1");
+        Sample bolt = new Sample();
+        bolt.extra = day.getParent();
+        task.start(bolt);
+        task.commit(() -> {
+            bolt.extra = day;
+            bolt.counts.putAll(Map.of("a", day, day, 1));
+        });
+        Sample next = task.start(new Sample());
+        assertEquals(day, next.extra);
+        assertEquals(Map.of("a", day, "b", 0, day, 1), next.counts);
+        Task.assertMentions(task.how("counts"), "map, ");
     }
 
     @Test
