@@ -43,6 +43,10 @@ final class StandIns {
         } else if (value.getClass().isHidden() || StoredLambda.isRebuilt(value)) {
             return StoredLambda.of(value);
         }
+        StoredView stale = StoredView.ofStale(value);
+        if (stale != null) {
+            return stale;
+        }
         StoredView view = StoredView.of(value);
         if (view == null || openLists.stream().anyMatch(list -> list == view.base())) {
             return null;

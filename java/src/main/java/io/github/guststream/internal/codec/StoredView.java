@@ -2,6 +2,8 @@
 
 package io.github.guststream.internal.codec;
 
+import java.util.ArrayList;
+import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -32,6 +34,25 @@ record StoredView(String method, Object base, Object[] arguments) {
         return new StoredView(map.getClass().getName().contains("Descending") ? "descendingSet" : "subSet", whole, bounds);
     }
 
+    /** Returns null unless an object is a sublist whose list has changed since. All that the bolt can do with it is to get an exception. */
+    static StoredView ofStale(Object view) {
+        try {
+            if (view instanceof List<?> sublist && Layout.isJdk(view.getClass())) {
+                sublist.size();
+            }
+            return null;
+        } catch (ConcurrentModificationException e) {
+            return new StoredView("stale", null, new Object[0]);
+        }
+    }
+
+    private static List<Object> staleSublist() {
+        List<Object> list = new ArrayList<>();
+        List<Object> sublist = list.subList(0, 0);
+        list.add(null);
+        return sublist;
+    }
+
     /** Returns null unless an object is a sublist of an ArrayList, or the keys, the values or the entries of a map. */
     static StoredView of(Object view) {
         String type = view.getClass().getName();
@@ -50,6 +71,7 @@ record StoredView(String method, Object base, Object[] arguments) {
     Object rebuild() {
         return switch (method) {
             case "subList" -> ((List<?>) base).subList((int) arguments[0], (int) arguments[1]);
+            case "stale" -> staleSublist();
             case "KeySet" -> ((Map<?, ?>) base).keySet();
             case "Values" -> ((Map<?, ?>) base).values();
             case "EntrySet" -> ((Map<?, ?>) base).entrySet();

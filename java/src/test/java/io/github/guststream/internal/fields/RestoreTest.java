@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.github.guststream.internal.store.Keys;
 import java.nio.file.Path;
@@ -13,8 +14,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.ConcurrentModificationException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -230,6 +233,19 @@ class RestoreTest {
         assertEquals(day, next.extra);
         assertEquals(Map.of("a", day, "b", 0, day, 1), next.counts);
         Task.assertMentions(task.how("counts"), "map, ");
+    }
+
+    @Test
+    void aSublistWhoseListHasChangedStaysInvalid() {
+        for (List<Integer> all : List.<List<Integer>>of(new ArrayList<>(List.of(1, 2)), new LinkedList<>(List.of(1, 2)))) {
+            Task task = ofNewestVersion("extra");
+            afterCrash(task, bolt -> {
+                bolt.extra = all.subList(0, 1);
+                all.add(3);
+            });
+            List<?> restoredTwice = (List<?>) task.start(new Sample()).extra;
+            assertThrows(ConcurrentModificationException.class, restoredTwice::size);
+        }
     }
 
     @Test
