@@ -39,6 +39,7 @@ final class ForeignCode {
         call.result().add(result);
         if (result != null) {
             noteOrigin(place, method, role);
+            result.createdLater |= call.phase() != Phase.SETUP && StoredTypes.needsName(result.type);
         }
         heap.executeStartsThread |= role == Role.THREAD && call.phase() == Phase.EXECUTE && method.name().matches("start|schedule.*");
         if (role == Role.COLLECTOR) {

@@ -126,7 +126,15 @@ final class StoredTypes {
         return null;
     }
 
+    /** Reports whether the codec stores only the name of such an object, which it has only if it exists after {@code prepare}. */
+    static boolean needsName(String type) {
+        return PlainData.needsName(type.replace('/', '.'));
+    }
+
     private boolean isUnstorable(Instance object) {
+        if (needsName(object.type)) {
+            return object.createdLater;
+        }
         Class<?> loaded = load(object.type);
         if (loaded == null) {
             return CURSORS.matcher(object.type).matches() || object.type.equals("java/security/MessageDigest");

@@ -66,6 +66,11 @@ public final class PlainData {
         return Layout.of(type).form != Layout.Form.REFUSED;
     }
 
+    /** Reports whether an object of a class can be stored only as a reference to a constant or to an object from {@code prepare}. */
+    public static boolean needsName(String className) {
+        return Refusals.STATELESS.contains(className);
+    }
+
     /** Reports whether the objects of a class are immutable, and equal exactly those objects that have the same bytes. */
     public static boolean isKey(Class<?> type) {
         Layout layout = Layout.of(type);

@@ -2,13 +2,13 @@
 
 package io.github.guststream.internal.codec;
 
-import java.time.format.DateTimeFormatter;
 import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -19,6 +19,9 @@ import org.slf4j.Logger;
 
 /** Recognizes the objects that belong to a running worker, and so cannot be part of stored state. */
 final class Refusals {
+    /** Java does not serialize these classes. The loggers of SLF4J are not among them, because those of Storm's workers are serializable. */
+    static final Set<String> STATELESS = Set.of("java.time.format.DateTimeFormatter", "java.util.logging.Logger", "org.apache.log4j.Logger");
+
     private Refusals() {}
 
     /** Returns what an instance of the class is, in the user's words, or null if nothing speaks against the class itself. */
@@ -41,8 +44,7 @@ final class Refusals {
 
     /** Reports whether any instance that the bolt creates at its next start is as good as the present one. */
     static boolean isStateless(Class<?> type) {
-        return type == DateTimeFormatter.class || Logger.class.isAssignableFrom(type) || type.getName().equals("org.apache.log4j.Logger")
-                || type == java.util.logging.Logger.class;
+        return STATELESS.contains(type.getName()) || Logger.class.isAssignableFrom(type);
     }
 
     /** Copies a sublist or a map's entry, which rankings often hold. It refuses anything else. */

@@ -76,6 +76,14 @@ class AdviceTest {
         fields("CompiledOnce", "p NOT_COVERED", "java.util.regex.Pattern p;", "if (p == null) p = " + compile + ";" + use);
         fields("Joiners", "m REFUSED", "Map<String, StringJoiner> m = new HashMap<>();", "m.computeIfAbsent(k, x -> new StringJoiner(k)).add(k);");
         fields("Cursor", "next REFUSED", "Iterator<String> next;", "if (next == null) next = Arrays.asList(k).iterator(); out.emit(new Values(next.next()));");
+        String holder = "static class V { %s } Map<String, V> m = new HashMap<>();";
+        String formatter = "java.time.format.DateTimeFormatter";
+        String created = " = " + formatter + ".ofPattern(\"HH\");";
+        String put = "m.put(k, new V());";
+        fields("OwnFormatter", "m REFUSED", holder.formatted(formatter + " f" + created), put);
+        fields("OwnLogger", "m REFUSED", holder.formatted("java.util.logging.Logger log = java.util.logging.Logger.getLogger(\"v\");"), put);
+        fields("StaticFormatter", "m SNAPSHOT", holder.formatted("static final " + formatter + " F" + created + formatter + " f = F;"), put);
+        fields("FormatterOfJdk", "m PINNED_MAP", holder.formatted(formatter + " f = " + formatter + ".ISO_DATE;"), put);
         fields("Transient", "m PINNED_MAP", "static class V { transient StringJoiner j = new StringJoiner(\"\"); } Map<String, V> m = new HashMap<>();",
                 "m.put(k, new V());");
         return bolts.tests(dir);
