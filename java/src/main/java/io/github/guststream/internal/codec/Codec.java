@@ -289,6 +289,12 @@ public final class Codec {
         return substitution == null ? object : substitution.replace(object);
     }
 
+    /** Reports whether a decoded record exists before its components do, like any other object. One that stands for another object does not. */
+    boolean createsFirst(Class<?> recordType) {
+        boolean standsIn = recordType == StoredView.class || recordType == StoredLambda.class || recordType == StoredPath.class;
+        return !standsIn && originals.hasBolt() && Internals.areOpen();
+    }
+
     Object resolve(Object decoded) {
         if (decoded instanceof StoredView view) {
             return view.rebuild();

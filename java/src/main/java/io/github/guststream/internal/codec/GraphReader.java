@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Decodes one graph that a {@link GraphWriter} has written. */
@@ -329,11 +330,14 @@ final class GraphReader {
 
     private Object byFields(int number, Object original) {
         ClassTable.Stored stored = codec.classTable().resolve(in.fixed(Long.BYTES));
-        if (Record.class.isAssignableFrom(stored.layout().type)) {
-            return codec.resolve(byConstructor(stored));
+        Layout layout = stored.layout();
+        boolean isRecord = Record.class.isAssignableFrom(layout.type);
+        if (isRecord && !codec.createsFirst(layout.type)) {
+            return codec.resolve(construct(layout, stored.fields(), field -> read()));
         }
-        Object object = isA(original, stored.layout().type) ? original : stored.layout().allocate();
+        Object object = !isRecord && isA(original, layout.type) ? original : layout.allocate();
         objects.set(number, object);
+        int before = cycles;
         for (Field field : stored.fields()) {
             if (in.peek() == Tag.SKIPPED) {
                 in.next();
@@ -341,26 +345,23 @@ final class GraphReader {
             }
             Object value = readOrPending();
             if (value instanceof Pending pending) {
-                assignments.add(() -> Layout.set(field, object, objects.get(pending.number)));
+                assignments.add(() -> layout.assign(field, object, objects.get(pending.number)));
             } else {
-                Layout.set(field, object, value);
+                layout.assign(field, object, value);
             }
         }
-        return object;
+        // The constructor of a record that has changed may complete it, unless other objects may refer to it already.
+        boolean needsConstructor = isRecord && cycles == before && !Arrays.equals(stored.fields(), layout.fields);
+        return needsConstructor ? construct(layout, stored.fields(), field -> Layout.get(field, object)) : object;
     }
 
-    private Object byConstructor(ClassTable.Stored stored) {
-        boolean unchanged = Arrays.equals(stored.fields(), stored.layout().fields);
-        if (unchanged && codec.originals().hasBolt() && Internals.areOpen()) {
-            Object[] values = new Object[stored.fields().length];
-            Arrays.setAll(values, i -> read());
-            return stored.layout().create(values);
-        }
-        Constructor<?> constructor = stored.layout().canonicalConstructor();
+    /** Runs a record's constructor with the values of its stored fields, which are fetched in their order. */
+    private static Object construct(Layout layout, Field[] stored, Function<Field, Object> values) {
+        Constructor<?> constructor = layout.canonicalConstructor();
         // An added component gets the default of its type.
         Object[] arguments = Arrays.stream(constructor.getParameterTypes()).map(type -> Array.get(Array.newInstance(type, 1), 0)).toArray();
-        for (Field field : stored.fields()) {
-            arguments[stored.layout().components.indexOf(field.getName())] = read();
+        for (Field field : stored) {
+            arguments[layout.components.indexOf(field.getName())] = values.apply(field);
         }
         try {
             return constructor.newInstance(arguments);

@@ -147,7 +147,7 @@ final class GraphWriter {
         }
         boolean outer = inFixture;
         announce(value, stored, layout, path);
-        boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || stored instanceof Record;
+        boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || needsConstructor(stored);
         if (createdLast) {
             unfinished = unfinishedCount < unfinished.length ? unfinished : Arrays.copyOf(unfinished, 2 * unfinishedCount + 2);
             unfinished[unfinishedCount++] = number;
@@ -157,6 +157,14 @@ final class GraphWriter {
             unfinishedCount--;
         }
         inFixture = outer;
+    }
+
+    /** The workers of releases up to 0.5.0 create every record with its constructor, so a cycle through one would be unreadable for them. */
+    private boolean needsConstructor(Object stored) {
+        if (!(stored instanceof Record)) {
+            return false;
+        }
+        return !codec.originals().storesStandIns() || !codec.createsFirst(stored.getClass());
     }
 
     private static boolean needsStandIn(Object value, Layout layout) {
@@ -290,7 +298,7 @@ final class GraphWriter {
             case FIELDS -> {
                 out.put(Tag.OBJECT).fixed(idOf(layout), Long.BYTES);
                 for (Field field : layout.fields) {
-                    field(field, Layout.get(field, value), below(path, field.getName().hashCode()), !(value instanceof Record));
+                    field(field, Layout.get(field, value), below(path, field.getName().hashCode()), !needsConstructor(value));
                 }
             }
             case SERIALIZED -> serialized(value, layout, path);

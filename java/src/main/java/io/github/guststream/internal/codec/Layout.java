@@ -172,15 +172,28 @@ final class Layout {
 
     /** Creates an instance with a value for each field. Not even a record's constructor runs, because it may compute or count. */
     Object create(Object[] values) {
+        Object object = allocate();
+        for (int i = 0; i < values.length; i++) {
+            setter(i).accept(object, values[i]);
+        }
+        return object;
+    }
+
+    /** Gives one of the {@link #fields} of an instance a value, even in a record. */
+    void assign(Field field, Object owner, Object given) {
+        if (components.isEmpty()) {
+            set(field, owner, given);
+        } else {
+            setter(Arrays.asList(fields).indexOf(field)).accept(owner, given);
+        }
+    }
+
+    private BiConsumer<Object, Object> setter(int position) {
         if (setters == null) {
             setters = Arrays.stream(fields).<BiConsumer<Object, Object>>map(field -> type.isRecord() ? Internals.setter(type, field.getName())
                     : (owner, given) -> set(field, owner, given)).toList();
         }
-        Object object = allocate();
-        for (int i = 0; i < values.length; i++) {
-            setters.get(i).accept(object, values[i]);
-        }
-        return object;
+        return setters.get(position);
     }
 
     Constructor<?> canonicalConstructor() {

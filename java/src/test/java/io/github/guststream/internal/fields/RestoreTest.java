@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.guststream.internal.store.Keys;
 import java.nio.file.Path;
@@ -16,12 +17,14 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.ConcurrentModificationException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -246,6 +249,42 @@ class RestoreTest {
             List<?> restoredTwice = (List<?>) task.start(new Sample()).extra;
             assertThrows(ConcurrentModificationException.class, restoredTwice::size);
         }
+    }
+
+    record User(String name, Set<User> friends) {
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof User user && user.name.equals(name);
+        }
+
+        @Override
+        public int hashCode() {
+            return name.hashCode();
+        }
+    }
+
+    private static User withFriend() {
+        User first = new User("a", new HashSet<>());
+        first.friends().add(new User("b", new HashSet<>(Set.of(first))));
+        return first;
+    }
+
+    @Test
+    void recordsMayFormACycle() {
+        Sample next = afterCrash(ofNewestVersion("counts", "extra"), bolt -> {
+            bolt.extra = withFriend();
+            bolt.counts.put("a", withFriend());
+        });
+        for (User user : List.of((User) next.extra, (User) next.counts.get("a"))) {
+            Set<User> ofFriend = user.friends().iterator().next().friends();
+            assertSame(user, ofFriend.iterator().next());
+            assertTrue(ofFriend.contains(user));
+        }
+    }
+
+    @Test
+    void aCycleOfRecordsIsRefusedWhileAnEarlierReleaseMayHaveToReadIt() {
+        Task.assertFatal(() -> afterCrash(new Task("extra"), bolt -> bolt.extra = withFriend()), "field extra", "cycle");
     }
 
     @Test
