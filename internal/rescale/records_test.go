@@ -109,7 +109,8 @@ func TestMapsAreRenumbered(t *testing.T) {
 
 func TestEveryTaskGetsTheObjectsFromPrepare(t *testing.T) {
 	const catalog = "profiles\t1\t\tmap\n"
-	const model, rules = fieldstate.FixturePrefix + "model...", fieldstate.FixturePrefix + "rules..."
+	const model = fieldstate.FixturePrefix + "model..."
+	const rules = fieldstate.FixturePrefix + "rules..."
 	old := tables{{"\xff\x00": catalog, model: "b\na\n"}, {"\xff\x00": catalog, model: "b\na\n", rules: "c"}}
 	got, _, err := divide(t, &records{encoder: fieldstate.Encoder}, old, nil)
 	expectTables(t, got, threeTables(map[string]string{"\xff\x00": catalog, model: "b\na\n", rules: "c"}), err)
