@@ -41,7 +41,7 @@ final class Instance {
     boolean scanned;
     /** Whether it is known to be created after {@code prepare}. */
     boolean createdLater;
-    /** Whether code other than its constructor changes it after {@code prepare}. */
+    /** Whether it changes after {@code prepare}, other than by its construction. */
     boolean changedLater;
     /** Whether {@code execute} calls a method that stores nothing in it and is none of the {@link Reads}. That does not change the base of a view. */
     boolean advanced;
@@ -89,7 +89,7 @@ final class Instance {
         initialize(name, phase);
     }
 
-    /** Records a write by its own constructor. */
+    /** Records a write that is part of its construction. */
     void initialize(String name, Phase phase) {
         if (writes.computeIfAbsent(name, unused -> EnumSet.noneOf(Phase.class)).add(phase) && fields.containsKey(BASE)) {
             field(BASE).each(base -> base.write(name, phase));

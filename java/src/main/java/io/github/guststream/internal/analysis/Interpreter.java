@@ -27,6 +27,7 @@ final class Interpreter {
     private final Heap heap;
     private final Classes classes;
     private final Callbacks callbacks;
+    private final Constructors constructors;
     private final Containers containers;
     private final ForeignCode foreign;
     private final Collection<String> serialized;
@@ -44,6 +45,7 @@ final class Interpreter {
         this.maxLibraryDepth = maxLibraryDepth;
         classes = heap.classes;
         callbacks = new Callbacks(heap, this);
+        constructors = new Constructors(classes, heap.budget);
         containers = new Containers(heap, callbacks);
         foreign = new ForeignCode(heap, this);
     }
@@ -130,7 +132,7 @@ final class Interpreter {
             case CAST -> in.get(0).each(object -> out.add(heap.cast(object, member.type())));
             case LOAD -> in.get(0).each(object -> load(object, classes.key(object.type, member), statement, out));
             case STORE -> in.get(0).each(object -> store(object, classes.key(object.type, member), in.get(in.size() - 1), frame,
-                    statement.result().fillsNewArray));
+                    fillsNewObject(statement)));
             case LOAD_STATIC -> {
                 if (classes.isOwn(member.owner())) {
                     load(heap.statics, initialize(member), statement, out);
@@ -205,9 +207,15 @@ final class Interpreter {
         });
     }
 
-    private static void store(Instance object, String key, Node value, Frame frame, boolean fillsNewArray) {
+    /** Reports whether a store goes into an array or an object that no other code can have seen yet. */
+    private boolean fillsNewObject(Statement store) {
+        Member constructor = store.result().constructorOfTarget;
+        return constructor == null ? store.result().fillsNewArray : constructors.confinesThis(constructor);
+    }
+
+    private static void store(Instance object, String key, Node value, Frame frame, boolean fillsNewObject) {
         boolean constructs = frame.context.method().member.isConstructor() && frame.context.receiver() == object;
-        if (constructs || fillsNewArray) {
+        if (constructs || fillsNewObject) {
             object.initialize(key, frame.context.phase());
         } else {
             object.write(key, frame.context.phase());

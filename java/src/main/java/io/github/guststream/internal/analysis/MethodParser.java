@@ -37,6 +37,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
     private final List<Label[]> tryBlocks = new ArrayList<>();
     private final List<Block> handlers = new ArrayList<>();
     private final Jumps jumps = new Jumps();
+    private final NewObjects newObjects = new NewObjects();
     private Block block = new Block();
     /** Blocks share these sets, so they are never changed. */
     private Set<Member> assigned = Set.of();
@@ -112,6 +113,7 @@ final class MethodParser extends MethodVisitor implements Opcodes {
 
     private void enter(Block next) {
         block = next;
+        newObjects.endBlock();
         handlers.forEach(handler -> handler.predecessors.add(next));
     }
 
@@ -321,7 +323,9 @@ final class MethodParser extends MethodVisitor implements Opcodes {
         result.producer = kind.name().startsWith("CALL") ? member.owner() : null;
         result.fillsNewArray = kind == Kind.STORE && member == ELEMENT && isOnTop(operands[0]);
         result.constant = kind == Kind.LOAD_STATIC;
-        statements.add(new Statement(kind, member, List.of(operands), result, null));
+        Statement statement = new Statement(kind, member, List.of(operands), result, null);
+        statements.add(statement);
+        newObjects.follow(statement);
         stack.addAll(Collections.nCopies(Member.words(resultType), Member.isPrimitive(resultType) ? nothing : result));
     }
 

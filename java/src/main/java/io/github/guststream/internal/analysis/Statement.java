@@ -11,4 +11,8 @@ record Statement(Kind kind, Member member, List<Variable> operands, Variable res
 
     /** The method that a lambda calls, and how. */
     record Lambda(Kind kind, Member target) {}
+
+    boolean callsConstructor() {
+        return kind == Kind.CALL_SPECIAL && member.isConstructor();
+    }
 }

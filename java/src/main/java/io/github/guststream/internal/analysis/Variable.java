@@ -31,6 +31,8 @@ final class Variable {
     boolean constant;
     /** Whether it is the result of a store into an array that the stack still holds, as an initializer's stores are. */
     boolean fillsNewArray;
+    /** If it is the result of a store that {@link NewObjects} has found, this is the constructor of the store's object. Otherwise it is null. */
+    Member constructorOfTarget;
     boolean comparedWithNull;
     /** Whether it is read from a field that the same call has certainly assigned. */
     boolean justAssigned;

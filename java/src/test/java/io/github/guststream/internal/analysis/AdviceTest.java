@@ -150,6 +150,56 @@ class AdviceTest {
         return bolts.tests(dir);
     }
 
+    /** Declares the map {@code m} and the class {@code K} of its keys, which has some further members. */
+    private static String keyedBy(String members) {
+        return "static class B { B() { } B(Map<K, Long> all) { all.put((K) this, 1L); } } Map<K, Long> m = new HashMap<>(); "
+                + "static class K extends B { int n; public boolean equals(Object o) { return o instanceof K && ((K) o).n == n; } "
+                + "public int hashCode() { return n; } " + members + " } ";
+    }
+
+    private void constructed(String name, String members, String execute) {
+        map(name, How.COMPACT_MAP, "leave the heap", members, "", execute);
+    }
+
+    private void changing(String name, String members, String execute) {
+        map(name, How.COMPACT_MAP, Finding.NUMBERED_KEYS, members, "", execute, Traits.Flag.CHANGING_KEYS);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> storesBeforeTheFirstUseArePartOfTheConstruction(@TempDir Path dir) throws IOException {
+        String plain = keyedBy("");
+        String fill = "K key = new K(); key.n = k.length(); m.put(key, 1L);";
+        constructed("Filled", plain, fill);
+        constructed("Delegates", keyedBy("K() { this(1); } K(int first) { n += first; }"), fill);
+        constructed("EachRound", plain, "for (int i = 0; i < 2; i++) { " + fill + " }");
+        constructed("InTwoMaps", plain + "Map<K, Long> other = new HashMap<>();", fill + "other.put(key, 1L);");
+        constructed("Copied", keyedBy("K copy() { K c = new K(); c.n = n; return c; }") + "K probe = new K();", "probe.n++; m.put(probe.copy(), 1L);");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> aStoreIntoAKeyThatMayBeInUseIsAChange(@TempDir Path dir) throws IOException {
+        String plain = keyedBy("");
+        String aliased = "K key = new K(); K same = key; m.put(key, 1L); same.n = 1;";
+        changing("AfterPut", plain, "K key = new K(); key.n = 1; m.put(key, 1L); key.n = 2;");
+        changing("Aliased", plain, aliased);
+        changing("AliasedInTry", plain, "try { " + aliased + " } catch (RuntimeException e) { out.fail(t); }");
+        changing("Reused", plain, "K key = new K(); for (int i = 0; i < 2; i++) { key.n = i; m.put(key, 1L); }");
+        changing("OldOrNew", plain, "K old = new K(); m.put(old, 1L); K key = k.isEmpty() ? old : new K(); key.n = 1;");
+        changing("PutMeanwhile", plain + "int add(K key) { m.put(key, 1L); return 1; }", "K key = new K(); key.n = add(key);");
+        changing("Captured", plain, "K key = new K(); Runnable put = () -> m.put(key, 1L); put.run(); key.n = 1;");
+        changing("Boxed", plain, "K key = new K(); K[] box = {key}; m.put(box[0], 1L); key.n = 1;");
+        changing("FromFactory", plain + "K make() { K key = new K(); m.put(key, 1L); return key; }", "K key = make(); key.n = 1;");
+        String join = "void join(Map<K, Long> all) { all.put(this, 1L); }";
+        changing("Joins", keyedBy(join), "K key = new K(); key.join(m); key.n = 1;");
+        String create = "K key = new K(m); key.n = 1;";
+        changing("Leaks", keyedBy("K(Map<K, Long> all) { all.put(this, 1L); }"), create);
+        changing("MayLeak", keyedBy("K(Map<K, Long> all) { all.put(n > 0 ? null : this, 1L); }"), create);
+        changing("LeaksInMethod", keyedBy("K(Map<K, Long> all) { join(all); } " + join), create);
+        changing("LeaksInSuperclass", keyedBy("K(Map<K, Long> all) { super(all); }"), create);
+        return bolts.tests(dir);
+    }
+
     private void scanned(String name, String execute) {
         map(name, How.COMPACT_MAP, "while there is room", "Map<String, Long> m = new HashMap<>();", "", COUNT + execute, Traits.Flag.SCANNED);
     }
