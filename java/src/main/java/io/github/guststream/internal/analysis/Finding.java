@@ -11,8 +11,7 @@ import java.util.List;
  * @param emitted whether its values are emitted, so that no bolt which gets them may change them
  */
 public record Finding(String path, How how, String reason, List<String> holders, boolean emitted, Traits traits) {
-    /** These are reasons why entries stay on the heap, which both the analysis and the worker give. */
-    public static final String NUMBERED_KEYS = "their keys are very long, can change, or are not compared by exactly their fields";
+    /** This is a reason why entries stay on the heap, which both the analysis and the worker give. */
     public static final String COMPARED = "the bolt may compare their strings or numbers with ==";
 
     /** The ways to keep a field, and the reasons not to. A set counts as a compact map. */

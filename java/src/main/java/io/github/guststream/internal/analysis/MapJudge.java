@@ -147,14 +147,23 @@ final class MapJudge {
 
     /** Says what stays on the heap because of the keys, or what only the worker can know. */
     private String remarkOnEntries() {
-        boolean numbered = typesOf(keys, field.mentionedTypes().stream().skip(1).limit(1)).anyMatch(this::isNeverFoundByBytes);
-        if (numbered || keys.stream().anyMatch(key -> key.changedLater)) {
-            return "; entries stay on the heap: " + Finding.NUMBERED_KEYS;
+        KeyObstacle obstacle = keyObstacle();
+        if (obstacle != null) {
+            return "; entries stay on the heap: " + obstacle.reason();
         } else if (callsKeySet()) {
             return "; its keys stay on the heap: it is declared as a ConcurrentHashMap and not as a Map";
         }
         boolean known = keys.isEmpty() && values.stream().allMatch(this::hasKnownClass);
         return known ? "" : OPEN;
+    }
+
+    /** Returns null if the byte code shows no obstacle. Like the worker, it names a key's class before its changes. */
+    private KeyObstacle keyObstacle() {
+        String type = typesOf(keys, field.mentionedTypes().stream().skip(1).limit(1)).filter(this::isNeverFoundByBytes).findFirst().orElse(null);
+        if (type != null) {
+            return Classes.isJdk(type) ? KeyObstacle.JDK_TYPE : KeyObstacle.EQUALITY;
+        }
+        return keys.stream().anyMatch(key -> key.changedLater) ? KeyObstacle.CHANGING : null;
     }
 
     private boolean isDeclaredAsValue(int position) {

@@ -2,7 +2,6 @@
 
 package io.github.guststream.internal.fields;
 
-import io.github.guststream.internal.analysis.Finding;
 import io.github.guststream.internal.analysis.Traits;
 import java.util.Map;
 import java.util.function.Function;
@@ -89,7 +88,7 @@ final class Kept {
         if (pin != null) {
             return table().shape().word + ", whose values stay on the heap, because " + pin.replaceAll("\\p{Cntrl}", " ");
         } else if (table().hasNumberedEntries()) {
-            return table().shape().word + ", with entries that stay on the heap, because " + Finding.NUMBERED_KEYS;
+            return table().shape().word + ", with entries that stay on the heap, because " + table().whyNumbered();
         } else if (choice.has(Traits.Flag.SCANNED)) {
             return table().shape().word + (table().staysWhole() ? WHOLE : NO_ROOM);
         }

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.KeyObstacle;
 import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.Fixtures;
@@ -38,18 +39,31 @@ final class KeyForms {
     /** A key has the last form that any of its parts has. */
     enum Form {
         /** It equals exactly the keys that have its bytes, and is what they decode to. */
-        BYTES,
+        BYTES(null),
         /** The same holds, except that a list in it has another class than a decoded one. Its entry therefore records the key too. */
-        RECORDED,
+        RECORDED(null),
         /** It equals exactly the keys that have its bytes, but the bolt could tell it from a copy. */
-        IRREPLACEABLE,
-        /** It equals no key that has bytes. */
-        NONE,
+        IRREPLACEABLE(KeyObstacle.DISTINGUISHABLE),
+        /** It equals exactly the keys that have its bytes, but the bolt may change it. */
+        CHANGING(KeyObstacle.CHANGING),
+        /** It is a long string. Like the next two forms, it equals no key that has bytes. */
+        LONG(KeyObstacle.LONG),
+        /** It is an array, or an object of the JDK that is neither a plain value nor a list. */
+        OF_JDK(KeyObstacle.JDK_TYPE),
+        /** Its class inherits {@code equals} from the JDK. */
+        INHERITED_EQUALS(KeyObstacle.EQUALITY),
         /** Its own method {@code equals} may take it for any key. */
-        UNKNOWN;
+        UNKNOWN(KeyObstacle.EQUALITY);
+
+        /** It is null if the key may leave the heap. */
+        final KeyObstacle obstacle;
+
+        Form(KeyObstacle obstacle) {
+            this.obstacle = obstacle;
+        }
 
         boolean hasBytes() {
-            return compareTo(IRREPLACEABLE) <= 0;
+            return compareTo(CHANGING) <= 0;
         }
 
         boolean mayLeave() {
@@ -82,12 +96,12 @@ final class KeyForms {
 
     private Form ofPart(Object part, int depth) {
         if (Codec.isPlain(part)) {
-            return isSimple(part) ? Form.BYTES : Form.NONE;
+            return isSimple(part) ? Form.BYTES : Form.LONG;
         }
         Class<?> type = part.getClass();
         boolean isList = part instanceof List<?> && !HAS_OWN_EQUALS.get(type);
         if (!isList && !HAS_OWN_EQUALS.get(type)) {
-            return Form.NONE;
+            return type.isArray() || type.getModule().isNamed() ? Form.OF_JDK : Form.INHERITED_EQUALS;
         }
         boolean byValue = isList || ValueClasses.contain(type);
         if (!byValue || depth == MAX_DEPTH) {
@@ -95,7 +109,7 @@ final class KeyForms {
         }
         Form form = isList ? ofList(type, depth) : ofObject(type);
         if (fixtures.has(part) || namedTypes.contains(type.getName())) {
-            form = Form.IRREPLACEABLE;
+            form = form.and(Form.IRREPLACEABLE);
         }
         for (Object inner : partsOf(part)) {
             form = form.and(ofPart(inner, depth + 1));
@@ -107,7 +121,7 @@ final class KeyForms {
         if (IMMUTABLE_LISTS.contains(type)) {
             return Form.RECORDED;
         } else if (!settled) {
-            return Form.IRREPLACEABLE;
+            return Form.CHANGING;
         } else if (type == ArrayList.class) {
             return Form.BYTES;
         }
@@ -117,8 +131,11 @@ final class KeyForms {
 
     private Form ofObject(Class<?> type) {
         boolean fixed = settled || Arrays.stream(Instances.fieldsOf(type)).allMatch(field -> Modifier.isFinal(field.getModifiers()));
+        if (!fixed) {
+            return Form.CHANGING;
+        }
         boolean rebuilt = !type.isRecord() || Internals.areOpen();
-        return fixed && rebuilt ? Form.BYTES : Form.IRREPLACEABLE;
+        return rebuilt ? Form.BYTES : Form.IRREPLACEABLE;
     }
 
     private static List<?> partsOf(Object part) {

@@ -140,6 +140,11 @@ final class MapTable {
         return stored.numbered() > 0;
     }
 
+    /** Says why the numbered entries stay on the heap. */
+    synchronized String whyNumbered() {
+        return stored.whyNumbered();
+    }
+
     boolean inExecutor() {
         return Thread.currentThread() == executor;
     }

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.fields;
 
+import io.github.guststream.internal.analysis.KeyObstacle;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.Fixtures;
@@ -13,13 +14,16 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.Spliterators;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -45,6 +49,8 @@ final class StoredEntries {
     private final Set<String> namedTypes;
     /** The topology's classes in the keys that are stored by their bytes. Those bytes change with the fields of the classes. */
     private final Set<Class<?>> keyClasses = new HashSet<>();
+    /** Why entries have got numbers since the map last had no numbered entry. */
+    private final Set<KeyObstacle> keyObstacles = EnumSet.noneOf(KeyObstacle.class);
     private int numbered;
     private long nextNumber;
     /** The number of numbered entries and that of the classes, as they are recorded. */
@@ -124,7 +130,7 @@ final class StoredEntries {
             }
             Slot slot = new Slot.Numbered(entry.key, key[0]);
             slot.inStore = true;
-            numbered++;
+            countNumbered(Objects.requireNonNullElse(obstacleOf(entry.key), KeyObstacle.STORED_EARLIER));
             nextNumber = Math.max(nextNumber, key[0] + 1);
             action.accept(slot, entry.value);
         }
@@ -151,12 +157,36 @@ final class StoredEntries {
         boolean mayBeLong = key instanceof BigInteger || key instanceof BigDecimal;
         if (KeyForms.isSimple(key) && !mayBeLong) {
             return new Slot(key);
-        } else if (forms.of(key).mayLeave() && codec.encode(number, key).length <= Store.MAX_KEY_BYTES) {
+        }
+        KeyObstacle obstacle = obstacleOf(key);
+        if (obstacle == null) {
             KeyForms.addClasses(key, keyClasses);
             return new Slot(key);
         }
-        numbered++;
+        countNumbered(obstacle);
         return new Slot.Numbered(key, nextNumber++);
+    }
+
+    /** Returns why a key must stay on the heap, or null. */
+    private KeyObstacle obstacleOf(Object key) {
+        KeyForms.Form form = forms.of(key);
+        if (!form.mayLeave()) {
+            return form.obstacle;
+        }
+        return codec.encode(number, key).length > Store.MAX_KEY_BYTES ? KeyObstacle.LONG : null;
+    }
+
+    private void countNumbered(KeyObstacle obstacle) {
+        if (numbered == 0) {
+            keyObstacles.clear();
+        }
+        keyObstacles.add(obstacle);
+        numbered++;
+    }
+
+    /** Says why the numbered entries stay on the heap. */
+    String whyNumbered() {
+        return keyObstacles.stream().map(KeyObstacle::reason).collect(Collectors.joining(", and "));
     }
 
     int numbered() {

@@ -162,7 +162,7 @@ class AdviceTest {
     }
 
     private void changing(String name, String members, String execute) {
-        map(name, How.COMPACT_MAP, Finding.NUMBERED_KEYS, members, "", execute, Traits.Flag.CHANGING_KEYS);
+        map(name, How.COMPACT_MAP, KeyObstacle.CHANGING.reason(), members, "", execute, Traits.Flag.CHANGING_KEYS);
     }
 
     @TestFactory
@@ -235,8 +235,9 @@ class AdviceTest {
         String keyed = "static class K { int n; %s } Map<K, Long> m = new HashMap<>(); ";
         String byValue = keyed.formatted("public boolean equals(Object o) { return o instanceof K && ((K) o).n == n; } public int hashCode() { return n; }");
         map("ByValue", How.COMPACT_MAP, "leave the heap", byValue, "", "m.put(new K(), 1L);");
-        map("ByIdentity", How.COMPACT_MAP, Finding.NUMBERED_KEYS, keyed.formatted(""), "", "m.put(new K(), 1L);");
-        map("Changing", How.COMPACT_MAP, Finding.NUMBERED_KEYS, byValue, "", "K key = new K(); m.put(key, 1L); key.n++;", Traits.Flag.CHANGING_KEYS);
+        map("ByIdentity", How.COMPACT_MAP, KeyObstacle.EQUALITY.reason(), keyed.formatted(""), "", "m.put(new K(), 1L);");
+        map("ByDate", How.COMPACT_MAP, KeyObstacle.JDK_TYPE.reason(), "Map<Date, Long> m = new HashMap<>();", "", "m.put(new Date(), 1L);");
+        changing("Changing", byValue, "K key = new K(); m.put(key, 1L); key.n++;");
         map("SharedKey", How.SNAPSHOT, "field last", keyed.formatted("") + "K last;", "", "m.remove(last); last = new K(); m.put(last, 1L);");
         map("Constant", How.TRACKED_MAP, "refers to", "static class V { int n; } static final V NONE = new V(); Map<String, V> m = new HashMap<>();", "",
                 "m.put(k, NONE);");

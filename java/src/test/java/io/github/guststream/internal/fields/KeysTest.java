@@ -5,8 +5,9 @@ package io.github.guststream.internal.fields;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 
-import io.github.guststream.internal.analysis.Finding;
+import io.github.guststream.internal.analysis.KeyObstacle;
 import io.github.guststream.internal.analysis.Traits;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Date;
 import java.util.HashMap;
@@ -25,8 +26,13 @@ import org.junit.jupiter.api.Test;
 /** Keys of any class and length, and the notices of state that grows. */
 class KeysTest {
     private static final int MANY = 200;
+    private static final String STAY = "map, with entries that stay on the heap, because ";
 
     record Pair(String text, int number) {}
+
+    static class WithoutEquals {
+        int number;
+    }
 
     static class Keeper extends Task.Bolt {
         Map<Object, Object> map = new HashMap<>();
@@ -52,7 +58,33 @@ class KeysTest {
         Keeper bolt = start(FieldSettings.KEYS_VERSION);
         task.commit(() -> bolt.map.putAll(expected));
         assertEquals(expected, start(FieldSettings.KEYS_VERSION).map);
-        assertEquals("map, with entries that stay on the heap, because " + Finding.NUMBERED_KEYS, describe());
+        assertEquals(STAY + KeyObstacle.LONG.reason() + ", and " + KeyObstacle.JDK_TYPE.reason(), describe());
+    }
+
+    /** Makes a key the only one of the map. The catalog shows the reason after a restart at the latest. */
+    private void assertStays(KeyObstacle obstacle, Object key) {
+        Keeper bolt = start(FieldSettings.KEYS_VERSION);
+        task.commit(() -> {
+            bolt.map.clear();
+            bolt.map.put(key, 1);
+        });
+        assertEquals(obstacle.reason(), ((Replacement) bolt.map).table().whyNumbered());
+        start(FieldSettings.KEYS_VERSION);
+        assertEquals(STAY + obstacle.reason(), describe());
+    }
+
+    @Test
+    void theWorkerSaysWhyAKeyStaysOnTheHeap() {
+        assertStays(KeyObstacle.LONG, "x".repeat(70_000));
+        assertStays(KeyObstacle.JDK_TYPE, new Pair[0]);
+        assertStays(KeyObstacle.EQUALITY, new WithoutEquals());
+        task.traits = new Traits(Set.of(), List.of(), List.of(), List.of(Pair.class.getName()), List.of());
+        assertStays(KeyObstacle.DISTINGUISHABLE, new Pair("a", 1));
+        task.traits = Traits.of(Traits.Flag.CHANGING_KEYS);
+        assertStays(KeyObstacle.CHANGING, new ArrayList<>(List.of("a")));
+        task.traits = Traits.NONE;
+        start(FieldSettings.KEYS_VERSION);
+        assertEquals(STAY + KeyObstacle.STORED_EARLIER.reason(), describe());
     }
 
     private String describe() {
