@@ -35,6 +35,7 @@ final class Escapes {
     final Constants constants;
     private final Classes classes;
     private final Gauges gauges;
+    private final Siblings siblings;
     private final Unseen unseen;
 
     Escapes(Heap heap, Instance bolt) {
@@ -43,6 +44,7 @@ final class Escapes {
         classes = heap.classes;
         constants = new Constants(heap, bolt);
         gauges = new Gauges(classes);
+        siblings = new Siblings(heap, bolt);
         unseen = new Unseen(heap, bolt);
     }
 
@@ -261,7 +263,9 @@ final class Escapes {
         for (Instance holder : List.of(bolt, heap.statics)) {
             for (String other : holder.fields.keySet()) {
                 if (holds(holder, other, objects, field, skipTemporaries)) {
-                    return "also held by the " + (holder == bolt ? "field " : "static field ") + Member.simpleName(other);
+                    String name = Member.simpleName(other);
+                    return holder == bolt ? "also held by the field " + Objects.requireNonNullElse(siblings.holding(objects, field), name)
+                            : "also held by the static field " + name;
                 }
             }
         }

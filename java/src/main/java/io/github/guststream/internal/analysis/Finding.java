@@ -50,9 +50,17 @@ public record Finding(String path, How how, String reason, List<String> holders,
     /** Returns the finding that holds if exactly some fields are kept. */
     public Finding among(List<Finding> kept) {
         return holders.stream().filter(holder -> !canBeLinkedWith(holder, kept)).findFirst()
-                .map(holder -> new Finding(path, How.SNAPSHOT, "its values are also held by the field " + holder + ", which is not kept as a snapshot"))
+                .map(holder -> new Finding(path, How.SNAPSHOT, whyNotLinkedWith(holder)))
                 .map(snapshot -> snapshot.with(traits))
                 .orElse(this);
+    }
+
+    /** The holders are fields of the bolt itself, so a holder may be the helper that has this map. */
+    private String whyNotLinkedWith(String holder) {
+        if (path.startsWith(holder + ".")) {
+            return "its values are also held by another field within " + holder;
+        }
+        return "its values are also held by the field " + holder + ", which is not kept as a snapshot";
     }
 
     /** A pinned map shares only immutable objects, so a holder that is not kept does no harm. */

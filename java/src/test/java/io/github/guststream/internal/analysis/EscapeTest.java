@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.github.guststream.internal.analysis.Finding.How;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -95,6 +96,27 @@ class EscapeTest {
         valuesThatUnseenCodeCanReach();
         setsAndConcurrentMaps();
         inputs();
+        return bolts.tests(dir);
+    }
+
+    private void held(String name, String path, String holder, String members, String execute) {
+        bolts.add(name, members, "", execute, analysis -> {
+            Finding finding = analysis.field(path).among(List.of());
+            assertEquals(How.SNAPSHOT, finding.how(), name);
+            assertTrue(finding.reason().endsWith("also held by " + holder), name + ": " + finding);
+        });
+    }
+
+    @TestFactory
+    Stream<DynamicTest> aHolderInAHelperIsNamedByItsPath(@TempDir Path dir) throws IOException {
+        String type = "static class H { Object[] back = {this}; Map<String, List<String>> m = new HashMap<>(); Object last; } ";
+        String helper = type + "H h = new H(); ";
+        String nested = type + "static class Outer { H h = new H(); Object alias; } Outer o = new Outer();";
+        held("Sibling", "h.m", "the field h.last", helper, "h.last = h.m; h.m = new HashMap<>();");
+        held("NestedSibling", "o.h.m", "the field o.h.last", nested, "o.h.last = o.h.m;");
+        held("InOuterHelper", "o.h.m", "the field o.alias", nested, "o.alias = o.h.m;");
+        held("InBolt", "h.m", "the field alias", helper + "Object alias;", "alias = h.m;");
+        held("WholeValue", "h.m", "another field within h", helper, "h.last = h.m.computeIfAbsent(k, x -> new ArrayList<>());");
         return bolts.tests(dir);
     }
 
