@@ -41,7 +41,7 @@ func TestTheWorkerSaysWhatKeepsValuesOnTheHeap(t *testing.T) {
 
 func TestTheWorkerDoesNotRepeatAReasonThatARemarkFollows(t *testing.T) {
 	t.Parallel()
-	const cause = "one holds a Sketch, which is not plain data"
+	const cause = "one holds an instance of Sketch, which is not plain data"
 	const how = "map, whose values stay on the heap, because " + cause
 	const reason = "it is a plain HashMap of mutable values, which stay on the heap: " + cause + "; commits call Sketch.writeObject"
 	r := Report{Components: map[string]*Component{"count": {Fields: []Field{{Path: "m", How: "tracked map", Reason: reason}}}}}

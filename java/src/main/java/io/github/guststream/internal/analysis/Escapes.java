@@ -137,7 +137,7 @@ final class Escapes {
         if (object.origin != null) {
             return "the " + noun + " comes from code that may keep a reference to it";
         } else if (!REPLACEABLE.contains(object.type)) {
-            return classes.isConcrete(object.type) ? "it is a " + Member.simpleName(object.type) + " and not " + plain : "it is not " + plain;
+            return classes.isConcrete(object.type) ? "it is an instance of " + Member.simpleName(object.type) + " and not " + plain : "it is not " + plain;
         } else if (!object.targets(Instance.BASE).isEmpty()) {
             return "it is a view of a map";
         } else if (object.type.startsWith(CONCURRENT_MAP)) {

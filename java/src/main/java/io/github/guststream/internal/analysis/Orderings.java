@@ -41,7 +41,7 @@ final class Orderings {
     /** Describes one of some objects whose copy may have another order or find other elements. It returns null if there is none. */
     String unstableAmong(Collection<Instance> objects) {
         return objects.stream().filter(this::isUnstable).findFirst()
-                .map(object -> "a " + Member.simpleName(object.type) + " that is sorted or hashed by objects which may change").orElse(null);
+                .map(object -> "an instance of " + Member.simpleName(object.type) + " that is sorted or hashed by objects which may change").orElse(null);
     }
 
     private boolean isUnstable(Instance object) {

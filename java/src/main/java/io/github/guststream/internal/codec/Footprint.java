@@ -78,7 +78,7 @@ public final class Footprint {
         if (!layout.plain) {
             unlist(PlainData.describe(layout.type.getTypeName()));
         } else if (!named.isEmpty() && named.contains(layout.type.getName())) {
-            unlist("a " + layout.type.getName() + ", which the bolt can tell from a copy");
+            unlist("an instance of " + layout.type.getName() + ", which the bolt can tell from a copy");
         }
         if (layout.hasIdentity) {
             parts.accept(value);

@@ -309,7 +309,7 @@ final class GraphWriter {
     long idOf(Layout layout) {
         needsReadBack(layout);
         if (layout.form == Layout.Form.SERIALIZED && !inFixture) {
-            codec.footprint().lose("a " + layout.type.getName() + ", whose serial form may omit some of its state");
+            codec.footprint().lose("an instance of " + layout.type.getName() + ", whose serial form may omit some of its state");
         }
         return codec.classTable().idOf(layout);
     }

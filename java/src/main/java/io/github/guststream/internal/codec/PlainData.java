@@ -80,7 +80,7 @@ public final class PlainData {
 
     /** Says what an object of a class that is not on the list is, for the reason why values stay on the heap. */
     public static String describe(String className) {
-        return "a " + className + ", which is not plain data";
+        return "an instance of " + className + ", which is not plain data";
     }
 
     static boolean lists(Class<?> type, Layout.Form form, ValueType value) {

@@ -89,7 +89,7 @@ final class FieldState {
                 kept.obstacle = "a gauge refers to it, and this JVM denies access to sun.misc.Unsafe";
             } else if (kept.obstacle == null && Shape.of(value) == null && !createdLater) {
                 kept.obstacle = value == null ? "it is null after prepare"
-                        : "it is a " + value.getClass().getTypeName() + " and not a plain HashMap or HashSet";
+                        : "it is an instance of " + value.getClass().getTypeName() + " and not a plain HashMap or HashSet";
             }
             // What an earlier version cannot keep by key may be in a stored snapshot, which refers to the originals.
             if (kept.obstacle != null || !kept.isByKeyInAllVersions()) {

@@ -45,8 +45,9 @@ final class Growth {
                     + " MiB, and the worker ends when it reaches " + (Codec.MAX_BYTES >> 20) + " MiB", FieldException.SHRINK);
         }
         if (state.missedFixture() != null) {
-            once("", Notice::ofWeakness, "its state refers to a " + state.missedFixture() + " from an earlier prepare or constant, which this worker"
-                    + " does not have with the same content, so the bolt gets a copy", "Remove the entries that belong to such objects, if they are obsolete.");
+            once("", Notice::ofWeakness, "its state refers to an instance of " + state.missedFixture() + " from an earlier prepare or constant,"
+                    + " which this worker does not have with the same content, so the bolt gets a copy",
+                    "Remove the entries that belong to such objects, if they are obsolete.");
         }
     }
 

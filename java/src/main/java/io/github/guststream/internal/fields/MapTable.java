@@ -210,7 +210,7 @@ final class MapTable {
         }
         KeyForms.Form form = stored.forms.of(key);
         if (form == KeyForms.Form.UNKNOWN) {
-            loadAll("only the method equals of a " + key.getClass().getName() + " can tell which key it is");
+            loadAll("only the method equals of " + key.getClass().getName() + " can tell which key it is");
             return cache.get(key, null);
         }
         StoredEntries.Decoded entry = form.hasBytes() ? stored.read(key) : null;

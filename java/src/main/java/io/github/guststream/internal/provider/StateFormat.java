@@ -98,7 +98,7 @@ public final class StateFormat {
         try {
             return usesCodec() ? codec.encode(value) : values.serialize(value);
         } catch (CodecException e) {
-            throw new IllegalArgumentException("The " + store + " cannot store a " + value.getClass().getName() + ", because " + e.getMessage()
+            throw new IllegalArgumentException("The " + store + " cannot store an instance of " + value.getClass().getName() + ", because " + e.getMessage()
                     + ". Keep that part out of the state or in a transient field, or name a serializer in " + ProviderSettings.KEY + ".", e);
         }
     }

@@ -222,7 +222,8 @@ class AdviceTest {
     @TestFactory
     Stream<DynamicTest> saysWhatStaysOnTheHeap(@TempDir Path dir) throws IOException {
         String counts = "Map<String, Long> m = new HashMap<>(); ";
-        map("Bits", How.PINNED_MAP, "BitSet, which is not plain data", "Map<String, BitSet> m = new HashMap<>();", "", "m.put(k, new BitSet());");
+        map("Bits", How.PINNED_MAP, "one holds an instance of java.util.BitSet, which is not plain data", "Map<String, BitSet> m = new HashMap<>();", "",
+                "m.put(k, new BitSet());");
         map("Paths", How.PINNED_MAP, "Path, which is not plain data", "Map<String, java.nio.file.Path> m = new HashMap<>();", "",
                 "m.put(k, java.nio.file.Paths.get(k));");
         map("Boxes", How.PINNED_MAP, "with ==", counts, "", "if (m.get(k) == m.get(\"\")) " + COUNT, Traits.Flag.COMPARED);

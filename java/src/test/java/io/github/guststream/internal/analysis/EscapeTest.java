@@ -40,7 +40,7 @@ class EscapeTest {
     @TestFactory
     Stream<DynamicTest> onlyAPlainHashMapIsReplaced(@TempDir Path dir) throws IOException {
         String field = "Map<String, Long> m; ";
-        snapshot("Linked", "LinkedHashMap", field, "m = new LinkedHashMap<>();", "");
+        snapshot("Linked", "it is an instance of LinkedHashMap", field, "m = new LinkedHashMap<>();", "");
         snapshot("Subclass", "not a plain", field, "m = new HashMap<String, Long>() {};", "");
         snapshot("Either", "TreeMap", field, "m = context == null ? new HashMap<>() : new TreeMap<>();", "");
         snapshot("Wrapped", "not a plain", field, "m = Collections.synchronizedMap(new HashMap<>());", "");
