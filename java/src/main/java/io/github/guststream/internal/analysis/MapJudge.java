@@ -213,7 +213,17 @@ final class MapJudge {
                 .andIf(isScanned(), Traits.Flag.SCANNED)
                 .andIf(isCompared(), Traits.Flag.COMPARED)
                 .andIf(escapes.viewsOf(values).anyMatch(this::hidesItsBase), Traits.Flag.HELD_UNSEEN)
+                .andIf(storedTypes.findStored(node.objects, List.of(bolt, owner), this::isUnnamedTool) != null, Traits.Flag.UNNAMED_TOOLS)
                 .andIf(keys.stream().anyMatch(this::mayChange), Traits.Flag.CHANGING_KEYS);
+    }
+
+    /** A formatter that no call has returned is a constant of the JDK, which the codec names itself. */
+    private boolean isUnnamedTool(Instance object) {
+        if (!StoredTypes.needsName(object.type) || object.createdLater) {
+            return false;
+        }
+        boolean created = heap.fresh.contains(object.origin) || classes.role(object.type) == Role.LOGGER;
+        return created && escapes.holder(Set.of(object), node, false) == null;
     }
 
     private boolean isNewlyByKey() {

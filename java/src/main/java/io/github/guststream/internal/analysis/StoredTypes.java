@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -109,8 +110,14 @@ final class StoredTypes {
         return type.startsWith("java/") && classes.is(type, "java/io/Serializable");
     }
 
-    /** Returns the class of an object that a field leads to and that no commit could store, or null. The codec passes over transient fields. */
+    /** Returns the class of an object that a field leads to and that no commit could store, or null. */
     String unstorable(Collection<Instance> roots, List<Instance> owners) {
+        Instance object = findStored(roots, owners, this::isUnstorable);
+        return object == null ? null : object.type.replace('/', '.');
+    }
+
+    /** Returns a wanted object that a commit of a field would meet, or null. The codec passes over transient fields. */
+    Instance findStored(Collection<Instance> roots, List<Instance> owners, Predicate<Instance> wanted) {
         Set<Instance> seen = new HashSet<>(owners);
         Deque<Instance> open = new ArrayDeque<>(roots);
         while (!open.isEmpty()) {
@@ -118,8 +125,8 @@ final class StoredTypes {
             heap.budget.spend(1);
             if (!seen.add(object) || object.isFunction()) {
                 continue;
-            } else if (isUnstorable(object)) {
-                return object.type.replace('/', '.');
+            } else if (wanted.test(object)) {
+                return object;
             }
             object.fields.keySet().stream().filter(name -> isStored(object, name)).forEach(name -> open.addAll(object.targets(name)));
         }

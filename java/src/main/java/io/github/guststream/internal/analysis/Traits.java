@@ -35,6 +35,8 @@ public record Traits(Set<Flag> flags, List<String> sources, List<String> changin
         HELD_UNSEEN,
         /** A key may change after it has been put. */
         CHANGING_KEYS,
+        /** The map may hold a formatter or a logger from {@code prepare} that no other field has, and that therefore gets no name from a source. */
+        UNNAMED_TOOLS,
         /** The method {@code execute} goes through the entries. */
         SCANNED,
         /** Releases up to 0.5.0 have advised the bolt's fields, although keeping them may fail because of this field. */

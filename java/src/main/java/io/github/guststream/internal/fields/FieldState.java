@@ -92,7 +92,8 @@ final class FieldState {
                         : "it is an instance of " + value.getClass().getTypeName() + " and not a plain HashMap or HashSet";
             }
             // What an earlier version cannot keep by key may be in a stored snapshot, which refers to the originals.
-            if (kept.obstacle != null || !kept.isByKeyInAllVersions()) {
+            boolean mayBeInSnapshot = kept.obstacle != null || !kept.isByKeyInAllVersions();
+            if (mayBeInSnapshot || kept.choice.has(Traits.Flag.UNNAMED_TOOLS)) {
                 surveyor.survey(path, value);
             }
         });

@@ -84,6 +84,10 @@ class AdviceTest {
         fields("OwnLogger", "m REFUSED", holder.formatted("java.util.logging.Logger log = java.util.logging.Logger.getLogger(\"v\");"), put);
         fields("StaticFormatter", "m SNAPSHOT", holder.formatted("static final " + formatter + " F" + created + formatter + " f = F;"), put);
         fields("FormatterOfJdk", "m PINNED_MAP", holder.formatted(formatter + " f = " + formatter + ".ISO_DATE;"), put);
+        map("Prepared", How.PINNED_MAP, "not plain data", holder.formatted(formatter + " f" + created), "m.put(\"\", new V());", "m.remove(k);",
+                Traits.Flag.UNNAMED_TOOLS);
+        map("PreparedOfJdk", How.PINNED_MAP, "not plain data", holder.formatted(formatter + " f = " + formatter + ".ISO_DATE;"), "m.put(\"\", new V());",
+                "m.remove(k);");
         fields("Transient", "m PINNED_MAP", "static class V { transient StringJoiner j = new StringJoiner(\"\"); } Map<String, V> m = new HashMap<>();",
                 "m.put(k, new V());");
         return bolts.tests(dir);

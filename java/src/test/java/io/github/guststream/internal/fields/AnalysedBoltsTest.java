@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import java.time.LocalTime;
+import java.time.format.DateTimeFormatter;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.LinkedList;
@@ -15,6 +17,8 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
 import org.apache.storm.tuple.MessageId;
 import org.apache.storm.tuple.Tuple;
 import org.junit.jupiter.api.Test;
@@ -184,6 +188,46 @@ class AnalysedBoltsTest {
         assertNotSame(Alarm.NEVER, last.first);
         assertSame(last.patterns.get(1), last.pattern);
         assertSame(last.offers.get(1), last.offer);
+    }
+
+    static final class Column {
+        final DateTimeFormatter format;
+        long rows;
+
+        Column(String pattern) {
+            format = DateTimeFormatter.ofPattern(pattern);
+        }
+    }
+
+    /** Only its map refers to the formatters that prepare creates. */
+    static final class Report extends Task.Bolt {
+        final Map<Integer, Column> columns = new HashMap<>();
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector given) {
+            super.prepare(conf, context, given);
+            columns.put(0, new Column("HH"));
+            columns.put(1, new Column("mm"));
+        }
+
+        @Override
+        public void execute(Tuple tuple) {
+            columns.get(tuple.getInteger(0)).rows++;
+            collector.ack(tuple);
+        }
+    }
+
+    @Test
+    void aFormatterThatPrepareHasPutIntoAMapIsStored() {
+        Task task = keeping("columns");
+        task.start(new Report());
+        send(task, 1);
+        Report next = task.start(new Report());
+        send(task, 1);
+        Task.assertMentions(task.how("columns"), "map, whose values stay on the heap");
+        assertEquals(2, next.columns.get(1).rows);
+        assertEquals("07", next.columns.get(0).format.format(LocalTime.of(7, 30)));
+        assertEquals("30", next.columns.get(1).format.format(LocalTime.of(7, 30)));
     }
 
     static final class Account {
