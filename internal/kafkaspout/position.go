@@ -52,6 +52,14 @@ func FeedsState(conf config.Conf, user *storm.StormTopology) bool {
 	return slices.ContainsFunc(Feeds(conf, user), func(f Feed) bool { return len(f.Bolts) > 0 && !f.Off })
 }
 
+// GroupOf returns the group.id that Storm's spout has published in its own conf, or "". spout may be nil.
+func GroupOf(spout *storm.SpoutSpec) string {
+	if spout == nil {
+		return ""
+	}
+	return confOf(spout.Common).String("config.groupid", "")
+}
+
 // confOf returns a component's own conf. A submit has refused one that cannot be read.
 func confOf(common *storm.ComponentCommon) config.Conf {
 	if common == nil {

@@ -169,6 +169,15 @@ func (s succession) emptyBolts(conf config.Conf, f kafkaspout.Feed) []string {
 	})
 }
 
+// changesGroup reports whether an update gives a spout another consumer group. The new group lacks the offsets of the running version.
+func (s succession) changesGroup(c *model.Code, spout string) bool {
+	if s.running == nil {
+		return false
+	}
+	before := kafkaspout.GroupOf(s.running.User.Spouts[spout])
+	return before != "" && before != kafkaspout.GroupOf(c.User.Spouts[spout])
+}
+
 // notePositions writes gust.kafka.position.continued, and warns of what a user may not expect. In a site part, it adds to the home's decision.
 func notePositions(c *model.Code, s succession) {
 	continued := map[string]any{}
@@ -185,9 +194,15 @@ func notePositions(c *model.Code, s succession) {
 				"the state may lack earlier records", f.Spout))
 			continue
 		}
+		if next.Stored && s.changesGroup(c, f.Spout) {
+			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state, but its group.id has changed. Unless the new group has the "+
+				"old group's offsets, records count twice or are skipped. Give the spout a fixed group.id", f.Spout))
+			continue
+		}
 		if next.Stored && !next.Replaces {
 			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state, so it continues from its group's offsets even with the "+
-				"strategy EARLIEST. To read the topic again, reset those offsets, or set %s to false", f.Spout, config.GustKafkaPosition))
+				"strategy EARLIEST. To read the topic again, remove that state first. A reset of the offsets, or setting %s to false, "+
+				"counts the records a second time", f.Spout, config.GustKafkaPosition))
 		}
 		if empty := s.emptyBolts(c.Conf, f); s.feedsStoredState(f) && len(empty) > 0 {
 			warnings = append(warnings, fmt.Sprintf("the spout %.200q continues from its group's offsets, so any new state of %.200q lacks the earlier records",

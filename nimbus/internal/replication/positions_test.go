@@ -35,6 +35,12 @@ func kafkaCode(bolt string, more config.Conf) *model.Code {
 	}
 }
 
+func inGroup(group string) *model.Code {
+	c := kafkaCode("count", nil)
+	c.User.Spouts["lines"].Common = &storm.ComponentCommon{JSONConf: new(`{"config.groupid": "` + group + `"}`)}
+	return c
+}
+
 func TestWhereKafkaSpoutsContinue(t *testing.T) {
 	t.Parallel()
 	const both = "map[lines:[EARLIEST LATEST] table:[LATEST]]"
@@ -55,6 +61,8 @@ func TestWhereKafkaSpoutsContinue(t *testing.T) {
 		"Rename": {
 			kafkaCode("totals", nil), succession{replaces: true, running: running, stored: stored, renamed: map[string]string{"count": "totals"}}, both, "<nil>",
 		},
+		"SameGroup": {inGroup("a"), succession{replaces: true, running: inGroup("a"), stored: stored}, both, "<nil>"},
+		"NewGroup":  {inGroup("b"), succession{replaces: true, running: inGroup("a"), stored: stored}, both, "its group.id has changed"},
 		"NewState":  {kafkaCode("totals", nil), succession{replaces: true, running: running, stored: stored}, both, `["totals"] lacks the earlier records`},
 		"TurnedOff": {kafkaCode("count", config.Conf{config.GustKafkaPosition: false}), succession{replaces: true, stored: stored}, "map[]", "<nil>"},
 		"SitePart":  {kafkaCode("count", fromHome), succession{}, "map[lines:[EARLIEST LATEST]]", "<nil>"},

@@ -57,7 +57,8 @@ func repeatsOf(f kafkaspout.Feed, problems []monitor.Problem) string {
 	if notices != nil {
 		return strings.TrimSuffix(strings.Join(notices, ". "), ".")
 	}
-	return "No worker has reported a weakness. Tuples that fail, or are pending at a crash or at the end of a pause, may count twice"
+	return "Its offsets are kept in step with that state, and no worker has reported otherwise. " +
+		"A tuple may count twice if it fails, or if it is still pending at a crash, an update or a migration"
 }
 
 func printKafkaSpouts(out io.Writer, rows []explained) error {
