@@ -37,16 +37,16 @@ type flow struct {
 	// stages holds the stage of each executor, at the same index as in topologyPlan.executors.
 	stages   []Stage
 	replicas int
-	// assigned has the slots of each replica in the current assignment, dead or alive. Their number is how many workers the replica keeps,
-	// and the other replica avoids their machines.
+	// assigned has the slots of each replica in the current assignment, dead or alive. A replica keeps as many workers as it has slots
+	// here, and the other replica avoids the machines of these slots.
 	assigned [maxReplicas]map[Slot]bool
 	// favored and unfavored list the hosts that the topology's conf asks the resource-aware scheduler to prefer and to avoid.
 	favored, unfavored []string
 	// rebalance is true while a requested rebalance has yet to be carried out.
 	// tried is true once the default scheduler has tried to place the dataflow, which it does only once in a pass.
 	rebalance, tried bool
-	// stuck is true for a replica whose rebalance has found no room for its tasks, so that they stay on their old slots. The status reports
-	// this.
+	// stuck is true for a replica whose rebalance has found no room for its tasks, which therefore stay on their old slots. The dataflow's
+	// status reports the failed rebalance.
 	stuck [maxReplicas]bool
 }
 
@@ -149,7 +149,7 @@ func (a resourceUsage) isolates(s slotRef) bool {
 	}
 	limit := j.machines
 	if j.flow != nil {
-		limit = max(limit, j.flow.replicas) // Replicas cannot share a machine.
+		limit = max(limit, j.flow.replicas) // Each replica of a dataflow needs a machine of its own, even above the limit.
 	}
 	return nodes[l.slots[s].Node] || len(nodes) < limit && l.exclusive(j, l.supervisors[l.slots[s].node])
 }
@@ -160,7 +160,8 @@ func (a resourceUsage) unassign(k int)          { a.ledger.unassign(a.job, k) }
 // scheduleDataflow places a dataflow under the resource-aware scheduler. If tasks remain unplaced, it evicts the less important topologies
 // in lower, the last first. It undoes the evictions that do not help to place another replica.
 func (l *ledger) scheduleDataflow(j *job, lower []*job) {
-	j.hopeless = true // Skip the later try with the largest executors first, which would not keep the replicas apart.
+	// Exclude the dataflow from the pass's last try, which places the largest executors first and would not keep the replicas apart.
+	j.hopeless = true
 	arrange(l.pass, j.topologyPlan, resourceUsage{l, j})
 	var evicted []*job
 	for _, victim := range slices.Backward(lower) {

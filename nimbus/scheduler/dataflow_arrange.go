@@ -103,7 +103,7 @@ func (a *arranger) set(k int, s slotRef) {
 	}
 }
 
-// try moves task k to s if it fits there, and reports whether it did.
+// try moves task k to slot s if the task fits there, and reports whether it has moved the task.
 func (a *arranger) try(k int, s slotRef) bool {
 	to := a.plan.place[k]
 	a.set(k, none)

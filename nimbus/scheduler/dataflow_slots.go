@@ -86,7 +86,7 @@ func (u *surroundings) freeSlots(essential bool) []slotRef {
 		drawbacks
 		slot slotRef
 		// fresh is false if the replica has the slot in the current assignment, so its worker there may still be running. Among equally
-		// suitable slots, such a slot is preferred.
+		// suitable slots, a slot that the replica already has is preferred.
 		fresh bool
 		// free counts the usable free slots on the same supervisor. As the last tie-breaker, the supervisor with more wins.
 		free int

@@ -89,7 +89,7 @@ func (p *pass) nextSlots(n int) []slotRef {
 			for _, i := range order {
 				nd := &p.nodes[i]
 				if nd.free <= round {
-					break // The nodes are sorted by most free slots, so no later node has one left either.
+					break // The nodes are sorted by most free slots, so all later nodes have run out of free slots too.
 				}
 				if nd.slow != slow {
 					continue
@@ -144,8 +144,8 @@ func (p *pass) bySpace() []int32 {
 }
 
 // freeBadSlots frees the slots of plan i that have too many or too few executors for an even split over all slots that the plan can get, so
-// that their executors are placed again. It leaves alone a plan that is complete and can get no more slots, that only replaces dead workers
-// after migrations or a recovery, that is a dataflow, or whose states are large or differ in layout.
+// that their executors are placed again. It leaves dataflows alone, and plans whose states are large or differ in layout. It also leaves a
+// plan alone that is complete and can get no more slots, or that only replaces dead workers after migrations or a recovery.
 func (p *pass) freeBadSlots(i int32) {
 	plan := &p.plans[i]
 	if plan.flow != nil || plan.hasLargeStates() {
@@ -162,7 +162,7 @@ func (p *pass) freeBadSlots(i int32) {
 	if len(plan.states) > 0 {
 		layouts := plan.layouts()
 		if len(layouts) > 1 {
-			return // executors of different state layouts cannot share a slot
+			return // An even split may be impossible, because executors whose states differ in layout cannot share a slot.
 		}
 		slots, _ := p.room(layouts[0])
 		takeable = min(takeable, slots)

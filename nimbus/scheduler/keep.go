@@ -32,7 +32,7 @@ const (
 // a planned worker is chosen last, and means nothing until then.
 type keptWorker struct {
 	slot      Slot
-	executors []Executor // sorted by first task
+	executors []Executor // the worker's executors, sorted by first task
 }
 
 // keepPass holds the working state of KeepWorkers, which adjusts one topology's rebalance so that few workers restart.
@@ -54,8 +54,9 @@ type keptNode struct {
 	// ascending order.
 	ports []int32
 	// planned counts the topology's workers that the node is to have after the rebalance.
-	// claimed counts how many of them are reserved for a worker that runs here now, or for the worker that replaces it.
-	// waiting counts the running workers here that could stay unchanged but have not had their turn; no other node may take their places.
+	// claimed counts the planned workers that are reserved for a worker that runs on the node now, or for that worker's replacement.
+	// waiting counts the node's running workers that could stay unchanged but have not been considered yet. As many planned workers must
+	// remain on the node, and cannot be moved to another node.
 	planned, claimed, waiting int
 }
 
@@ -177,9 +178,9 @@ func (k *keepPass) choosePorts(planned []keptWorker) bool {
 	return len(given) == len(planned)
 }
 
-// claim reserves, for a worker that runs on node id, one of the workers planned for that node, so that it need not change nodes in the
-// rebalance. If the node has none left, claim takes over a spare one from a node that is no better a choice. It reports whether it
-// succeeded.
+// claim reserves one of the workers planned for node id for a worker that runs there now, so that the running worker need not change nodes
+// in the rebalance. If all of the node's planned workers are reserved, claim moves an unreserved planned worker there from another node,
+// provided that the placement gets no worse. It reports whether it has reserved a worker.
 func (k *keepPass) claim(id string, keep Keep) bool {
 	n := k.nodes[id]
 	if n.claimed == n.planned {

@@ -15,7 +15,8 @@ type engineShare struct {
 	left  map[Executor]bool
 	small int
 	// workers counts the engine's planned workers that have no node yet.
-	// smalls and bigs count how many more workers an even split needs with the smaller number of executors (small) and with one more.
+	// An even split gives each worker either small or small+1 executors. smalls counts the workers with small executors that the split
+	// still needs, and bigs counts the workers with small+1 executors that it still needs.
 	workers, smalls, bigs int
 	// nodes has one node id for each of the engine's workers that must start anew. The remaining executors are divided among these workers.
 	nodes []string
@@ -96,9 +97,9 @@ func (k *keepPass) engineShares(planned []keptWorker) map[Engine]*engineShare {
 	return engines
 }
 
-// size checks whether running worker w can stay unchanged in a rebalance: all its executors must still await a worker, and the engine's
-// even split must still need a worker of that size. If so, it returns the counter of the needed workers of that size, for the caller to
-// decrement. Otherwise, or if s is nil, it returns nil.
+// size checks whether running worker w can stay unchanged in a rebalance. It can if none of its executors has been given to another worker,
+// and the engine's even split still needs a worker with that many executors. size then returns the counter of the needed workers of that
+// size, for the caller to decrement. Otherwise, or if s is nil, it returns nil.
 func (s *engineShare) size(w keptWorker) *int {
 	switch {
 	case s == nil || slices.ContainsFunc(w.executors, func(e Executor) bool { return !s.left[e] }):

@@ -155,8 +155,9 @@ func (p *pass) regroup(i int32) {
 }
 
 // returnWithinLimit moves executors back to the primaries of their large states without exceeding the topology's limit of workers
-// (Spread.Most). If returning to all primaries at once would exceed the limit, it tries each primary separately. Before the workers are
-// counted, it calls vacate with the slots that the executors have left and that others still occupy, so that vacate can empty them.
+// (Spread.Most). If returning to all primaries at once would exceed the limit, it tries each primary separately. The callback vacate gets
+// the slots that the returned executors have left and that other executors still occupy. It may empty these slots before the workers are
+// counted against the limit.
 func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate func(left map[slotRef]bool)) {
 	primaries := slices.Sorted(maps.Keys(p.displacedExecutors(plan)))
 	if len(primaries) == 0 {
@@ -171,8 +172,8 @@ func (p *pass) returnWithinLimit(plan *topologyPlan, usage usageTracker, vacate 
 }
 
 // tryReturn moves executors back to the primaries of their large states, for the nodes listed in primaries, and lets vacate empty the slots
-// that they have left. It reports whether the topology stays within its limit of workers, or at least gains none. If not, it puts every
-// executor back on its previous slot.
+// that the executors have left. If the topology then has more workers than before and exceeds its limit of workers, tryReturn puts every
+// executor back on its previous slot and returns false.
 func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int32, vacate func(left map[slotRef]bool)) bool {
 	before := slices.Clone(plan.place)
 	returned := plan.returned
@@ -196,9 +197,9 @@ func (p *pass) tryReturn(plan *topologyPlan, usage usageTracker, primaries []int
 	return false
 }
 
-// mergeAboveLimit reduces a topology's workers if it has more than its limit (Spread.Most). left holds the slots from which executors have
-// returned to their large states. The executors that remain there join the topology's other workers where they fit. A dataflow's tasks join
-// only workers of their own replica.
+// mergeAboveLimit reduces a topology's workers if it has more than its limit (Spread.Most). left holds the slots that executors have just
+// left in order to return to the primaries of their large states. The executors that remain on these slots join the topology's other
+// workers where they fit. A dataflow's tasks join only workers of their own replica.
 func (p *pass) mergeAboveLimit(plan *topologyPlan, usage usageTracker, left map[slotRef]bool) {
 	if plan.spread.Most == 0 || p.plannedWorkers(plan) <= plan.spread.Most {
 		return

@@ -20,8 +20,8 @@ const none slotRef = -1
 // slot is the state of one slot during a pass.
 type slot struct {
 	Slot
-	node  int32 // index into pass.nodes; -1 for a slot that no present supervisor offers
-	owner int32 // index into pass.plans; -1 when unused
+	node  int32 // the slot's supervisor, as an index into pass.nodes; -1 if no present supervisor offers the slot
+	owner int32 // the plan that uses the slot, as an index into pass.plans; -1 if the slot is unused
 	count int32 // number of executors on the slot
 	dead  bool  // an executor on the slot has died, so this pass does not give the slot away
 }
@@ -31,7 +31,7 @@ type node struct {
 	id         string
 	host, rack string
 	first, end slotRef
-	free       int32 // number of slots that can be assigned
+	free       int32 // number of the node's slots that can be assigned
 	barred     bool  // the node gets no new workers: it is blacklisted, or cannot run the plan that is being placed
 	slow       bool
 	noJava     bool // the node gets no Java workers
@@ -42,30 +42,33 @@ type node struct {
 // topologyPlan is the placement that a pass is building for one topology. Under the default scheduler, a topology with several engines has
 // one plan for each engine. executors is sorted by first task, and place holds each executor's slot, or none.
 type topologyPlan struct {
-	workers   int
-	requested int // this engine's share of Topology.Workers if the plan may keep extra workers beyond it; otherwise 0
+	workers int
+	// requested is the number of workers that the plan has asked for, which is its engine's share of Topology.Workers. It is set only if
+	// the plan may keep extra workers from migrations or from the recovery of lost states, and is 0 otherwise.
+	requested int
 	executors []Executor
 	place     []slotRef
 	used      []slotRef // the slots that hold the plan's executors, each listed once
 	unplaced  int
-	// previousSlots counts the plan's slots in the current assignment, dead or alive, if migrations or the recovery of lost states may have
-	// added workers. The plan may then keep that many workers, and only replaces the dead ones. Otherwise it is 0.
+	// previousSlots counts the plan's slots in the current assignment, dead or alive. The plan may keep that many workers, and only
+	// replaces the dead workers. The field is 0 unless migrations or the recovery of lost states may have given the plan extra workers.
 	previousSlots int
-	last          int32 // index in pass.plans after the topology's last plan, so all plans of a topology have the same value
-	java          bool
-	noRelease     map[string]bool // ids of the supervisors that lack the Storm release for the plan's Java workers
-	stateful      bool
-	states        map[Executor]State
-	spread        Spread
-	returned      bool  // this pass has moved an executor back to the primary of its large states
-	flow          *flow // nil unless the topology is a dataflow
+	// last is the index in pass.plans that follows the topology's last plan. Two plans belong to the same topology if this value is equal.
+	last      int32
+	java      bool
+	noRelease map[string]bool // ids of the supervisors that lack the Storm release for the plan's Java workers
+	stateful  bool
+	states    map[Executor]State
+	spread    Spread
+	returned  bool  // this pass has moved an executor back to the primary of its large states
+	flow      *flow // the plan's dataflow data; nil unless the topology is a dataflow
 }
 
 // inputTopology holds what a pass keeps of one entry of Input.Topologies. The topology's plans are pass.plans[first:last].
 type inputTopology struct {
 	id          string
 	workers     int
-	current     []Current // the existing assignment, sorted; read-only, because it may be the caller's slice
+	current     []Current // the topology's current assignment, sorted; read-only, because it may be the caller's slice
 	engines     []Engine  // the engine of each plan; empty if the topology names no engines
 	first, last int32
 }
@@ -73,7 +76,7 @@ type inputTopology struct {
 // pass is the working state of one scheduling pass. The default scheduler keeps the counters node.free, pass.free, slot.count and
 // topologyPlan.unplaced up to date, so that checking whether a topology needs work takes constant time.
 type pass struct {
-	nodes   []node // sorted by id, in Java's string order
+	nodes   []node // the supervisors, sorted by id in Java's string order
 	index   map[string]int32
 	slots   []slot
 	foreign map[Slot]slotRef // assigned slots that no supervisor offers any more
@@ -189,7 +192,9 @@ func (p *pass) addTopology(a *inputTopology, t *Topology) {
 				plan.workers = max(plan.workers, plan.previousSlots)
 			}
 			if len(groups) > 1 && len(plan.used) > plan.workers {
-				p.releaseAll(plan) // Place this engine anew: it exceeds its share of the workers, and could starve the other engines.
+				// This engine has more than its share of the topology's workers, and could starve the other engines, so it is placed from
+				// scratch.
+				p.releaseAll(plan)
 			}
 			p.releaseMisfits(plan)
 		}

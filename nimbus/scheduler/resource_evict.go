@@ -27,7 +27,8 @@ func (l *ledger) schedule(j *job, lower []*job) {
 		j.hopeless = true
 		return
 	}
-	if l.cfg.NoEviction || j.slotHeldBack { // The withheld slot may suffice in the next pass, so evict nothing yet.
+	// A topology whose slot is withheld evicts nothing yet, because that slot is free again in the next pass and may suffice.
+	if l.cfg.NoEviction || j.slotHeldBack {
 		lower = nil
 	}
 	if j.flow != nil {
@@ -126,8 +127,8 @@ func (l *ledger) markEvicted(slots []slotRef, evicted bool) {
 }
 
 // budget estimates from the cluster's totals whether a topology can fit, and how much must be evicted for it. It follows Storm's
-// arithmetic, so that the same topologies are evicted. The fields of type amounts leave out shared memory, and the fields whose names end
-// in Memory include it.
+// arithmetic, so that the same topologies are evicted. Memory is tracked twice: the fields of type amounts leave out the memory that
+// components share, and the fields whose names end in Memory include it.
 type budget struct {
 	job     *job
 	generic []string

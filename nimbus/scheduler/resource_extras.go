@@ -56,9 +56,10 @@ func (l *ledger) obstacle(j *job, mayEvict bool) string {
 	return l.sharedObstacle(j, waiting, mayEvict)
 }
 
-// sharedObstacle returns a reason if the components would each fit alone, but are too large to fit on the supervisors together, and
-// otherwise "". For each amount that a component requests, it compares the number of executors that request at least that amount with the
-// room for them. waiting holds the number of unplaced executors of each component.
+// sharedObstacle returns a reason why a topology cannot be placed if each of its components would fit alone, but the supervisors lack room
+// for all of them together. Otherwise it returns "". For each requested amount of a resource, it compares the number of executors that
+// request at least that amount with the number of these executors that the supervisors can take. waiting holds the number of unplaced
+// executors of each component.
 func (l *ledger) sharedObstacle(j *job, waiting []float64, mayEvict bool) string {
 	probe := &component{need: l.newAmounts()}
 	for r := range probe.need {
@@ -133,7 +134,8 @@ func (l *ledger) bestSearch(j *job) (*search, bool) {
 	}
 	if share := int64(j.spread.Above); share > 0 && share < lost {
 		most := len(j.used) + l.root.vacant
-		for i := range l.jobs { // The extra workers must not take slots that other topologies may need.
+		// Extra workers for fetching lost state must not take slots that other topologies' unplaced executors may need.
+		for i := range l.jobs {
 			if &l.jobs[i] != j {
 				most -= l.jobs[i].unplaced
 			}

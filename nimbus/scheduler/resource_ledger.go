@@ -38,7 +38,7 @@ const grain = 1 << 20
 const maxAmount = 1e18
 
 func roundDown(amount float64) float64 {
-	if !(amount > 0) { // This includes NaN.
+	if !(amount > 0) { // A NaN amount also takes this branch, and counts as 0.
 		return 0
 	}
 	return math.Floor(min(amount, maxAmount)*grain) / grain
@@ -58,8 +58,9 @@ type worker struct {
 	// heap is the worker's on-heap memory, including shared memory. cpu is the sum of its executors' requests, which may be less than the
 	// minimum that a worker is charged (Resources.MinWorkerCPU).
 	heap, cpu float64
-	// first is the executor that was put on the slot first; later executors must match its engine and state layout. openedIn is the number
-	// of the latest search at that time, by which a search recognizes the workers that it has opened itself and may add to.
+	// first is the executor that was put on the slot first; later executors must match its engine and state layout.
+	// openedIn is the value of ledger.searches when the slot got its first executor. A search may add executors only to the workers that it
+	// has opened itself, and recognizes them by this number.
 	first    *item
 	openedIn int32
 	// evicted is true if a worker was evicted from the slot. A search tries a supervisor's other slots first, so that the evicted worker
@@ -85,8 +86,9 @@ type ledger struct {
 	jobs       []job
 	// quotas counts the placed workers under each quota, by the quota's name, so that no new worker exceeds the quota.
 	quotas map[string]int
-	// searches counts the searches that have begun, and rankings counts how often a search has begun to rank the supervisors anew. Workers
-	// and cached rankings store the number at which they were made, so that outdated ones are recognized without being cleared.
+	// searches counts the searches that have begun, and rankings counts how often a search has begun to rank the supervisors anew. Each
+	// worker stores the number of the search that opened it, and each cached ranking stores its own number. An older number marks a worker
+	// from an earlier search or an outdated ranking, so that neither has to be cleared.
 	searches, rankings int32
 	// visits counts how often a search has tried a supervisor for an executor, which measures the work of a pass.
 	visits int

@@ -22,7 +22,7 @@ const defaultRack = "/default-rack"
 type group struct {
 	name     string
 	parent   *group
-	children []*group // sorted by name
+	children []*group // the racks, hosts or supervisors directly below the group, sorted by name
 	// position is the group's index among its siblings, which are sorted by name. It breaks ties when they are ranked.
 	position int32
 	// capacity is the group's total resources, and free is the unused part. free is never negative, even if running workers exceed a
@@ -40,13 +40,14 @@ type group struct {
 	vacantAtFirst int
 	standbyJVMs   bool
 
-	// The next fields belong to the current search. executors counts the searched topology's executors in this supervisor, host or rack;
-	// those with more are tried first. known is true once the search has noted the group, in order to reset that count at its end. listed
-	// is true for a supervisor that is tried before or after the ranked ones, because it is favored, unfavored, slow or blacklisted.
+	// The next fields belong to the current search.
+	// executors counts the searched topology's executors in this supervisor, host or rack. Groups with more executors are tried first.
+	// known is true once the search has listed the group among the groups whose count of executors it resets at its end.
+	// listed is true for a favored, unfavored, slow or blacklisted supervisor, which is tried before or after the ranked supervisors.
 	executors     int32
 	known, listed bool
-	// rankedIn is the number of the latest ranking that took this group in at its start, because the group already ran executors of the
-	// topology. It keeps the group from being added again when its remaining siblings are ranked.
+	// rankedIn keeps a group from being ranked twice. A ranking begins with the groups that already run executors of the topology, and
+	// stores its number in their rankedIn. When it adds the remaining groups later, it skips the groups that have its number.
 	rankedIn int32
 	ranking  ranking
 }
@@ -56,23 +57,25 @@ type group struct {
 // executor would take most of a pass.
 type ranking struct {
 	stamp int32
-	// whole is a copy of the parent group's free resources from when the ranking began. Each child is ranked by its share of them.
+	// whole is a copy of the parent group's free resources from when the ranking began. Each child is ranked by its share of these
+	// resources.
 	whole   amounts
 	sorted  []*group
 	pending candidates
-	// complete is true once the ranking also includes the children that run no executor of the topology. They are added only when the other
-	// children have no room.
+	// complete is true once the ranking also includes the children that run no executor of the topology. These children are added only when
+	// the children with executors have no room.
 	complete bool
-	// begun is the number of children that had executors of the topology when the ranking began. They are tried first. A search that has
-	// backtracked leaves pending unsorted, with these children at its start, and copies only the children with room for the current
-	// executor to roomy, a reused heap, to sort them.
+	// begun is the number of children that had executors of the topology when the ranking began. These children are tried first.
+	// roomy is a reused heap for a search that has backtracked. That search saves time by leaving pending unsorted, with the children
+	// counted in begun at its start. It sorts only the children that have room for the current executor, by copying them to roomy.
 	begun int
 	roomy candidates
 }
 
-// candidate is a rack, host or supervisor with the keys by which a search ranks it among its siblings. More executors of the topology rank
-// higher, then a higher first, then a higher second, and then the earlier name (position). first and second are normally the average and
-// the smallest of its percentage shares of the parent's free resources.
+// candidate is a rack, host or supervisor with the keys by which a search ranks it among its siblings. The keys are compared in this order:
+// more executors of the topology, a higher value of the field first, a higher value of the field second, and the earlier name (position).
+// first is normally the average of the group's percentage shares of its parent's free resources, and second is the smallest of these
+// shares.
 type candidate struct {
 	group               *group
 	executors, position int32
@@ -261,9 +264,9 @@ func (s *search) walkWithRoom(g *group, visit func(*group) bool) bool {
 	return among(r.pending[r.begun:])
 }
 
-// beginRanking starts to rank the racks, hosts or supervisors directly below g. It takes only those that already run executors of the
-// topology, because they come first. The others can be ranked later with the same result, as nothing is placed on them before they are
-// reached.
+// beginRanking starts to rank the racks, hosts or supervisors directly below g. It takes only the children of g that already run executors
+// of the topology, because these children come first. The other children can be ranked later with the same result, because nothing is
+// placed on them before the search reaches them.
 func (s *search) beginRanking(g *group) {
 	r := &g.ranking
 	*r = ranking{stamp: s.rankings, whole: append(r.whole[:0], g.free...), sorted: r.sorted[:0], pending: r.pending[:0], roomy: r.roomy}

@@ -44,13 +44,14 @@ type search struct {
 	*ledger
 	approach
 	job *job
-	// sequence lists the unplaced executors in the order in which they are placed, and at is the current position in it. The executors from
-	// position firstAcker on are ackers. Each new worker takes some of them ahead of their turn, and bound counts the ackers so placed.
+	// sequence lists the unplaced executors in the order in which they are placed, and at is the current position in sequence. The
+	// executors from position firstAcker on are ackers. Each new worker takes some ackers ahead of their turn, and bound counts the ackers
+	// that were placed in that way.
 	sequence              []int
 	steps                 []step
 	at, firstAcker, bound int
-	// offers counts the slots that the current executor has come across in this try, so that it can skip as many as it had tried before a
-	// backtrack.
+	// offers counts the slots that the search has come across for the current executor in this try. After a backtrack, the search uses the
+	// count to skip the slots that the executor has already tried.
 	offers int
 
 	// own lists the supervisors, hosts and racks, and the cluster, that have or had executors of the topology during this search. A ranking
@@ -174,7 +175,8 @@ func (s *search) run() bool {
 	if s.cfg.MaxStates > 0 {
 		limit = min(limit, s.cfg.MaxStates)
 	}
-	if len(s.sequence) >= limit { // Storm refuses more executors than the limit on tried placements; gust raises the limit instead.
+	// Storm refuses a topology that has more executors than a search may try placements. gust raises the limit on placements instead.
+	if len(s.sequence) >= limit {
 		limit += len(s.sequence)
 	}
 	for s.at < len(s.sequence) {

@@ -177,7 +177,9 @@ func Schedule(in Input) (Output, error) {
 	for i := range p.plans {
 		p.regroup(int32(i))
 	}
-	p.reclaimSurplus() // This must follow the return of executors to their large states, which could refill the slots freed here.
+	// Extra workers are taken back only after executors have returned to their large states, because a returning executor could refill a
+	// freed slot.
+	p.reclaimSurplus()
 	switch in.Kind {
 	case Even:
 		p.placeAll()
@@ -185,7 +187,8 @@ func Schedule(in Input) (Output, error) {
 		p.balance()
 	}
 	for i := range p.plans {
-		p.placeDataflow(int32(i)) // A dataflow needs no free slot, but placeAll stops when none is left and may have skipped it.
+		// A dataflow's tasks can join its running workers, so they are placed even if the steps above stopped for lack of free slots.
+		p.placeDataflow(int32(i))
 		p.joinWorkers(int32(i))
 	}
 	out := Output{

@@ -16,7 +16,8 @@ func (p *pass) reclaimSurplus() {
 	for i := range p.plans {
 		short += p.plans[i].lacking()
 	}
-	if short <= 0 || p.heldBack() { // A withheld slot is free in the next pass, and may end the shortage.
+	// No worker is taken back while a slot is withheld, because that slot is free in the next pass and may end the shortage.
+	if short <= 0 || p.heldBack() {
 		return
 	}
 	for i := range p.plans {
@@ -26,8 +27,8 @@ func (p *pass) reclaimSurplus() {
 	}
 }
 
-// hasSurplus reports whether a plan with keyed state can give up a worker: it has more workers than it asked for, all its executors are
-// placed, no worker is on an absent or blacklisted supervisor, and its states do not differ in layout.
+// hasSurplus reports whether a plan with keyed state can give up a worker. The plan must have more workers than it asked for, and a slot
+// for each executor. It keeps all workers if one is on an absent or blacklisted supervisor, or if its states differ in layout.
 func (p *pass) hasSurplus(plan *topologyPlan) bool {
 	unsettled := func(s slotRef) bool { return p.slots[s].node < 0 || p.nodes[p.slots[s].node].barred }
 	return plan.stateful && plan.requested > 0 && len(plan.used) > plan.requested && plan.unplaced == 0 &&

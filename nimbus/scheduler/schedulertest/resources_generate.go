@@ -119,7 +119,9 @@ func GenerateResources(r *rand.Rand) (*ResourceCase, error) {
 func (g *generator) drawConf() {
 	conf, pools := g.c.Conf, map[string]any{}
 	priority := pick(g, "Default", "Default", "FIFO", "GenericResourceAware")
-	if priority == "FIFO" { // With more than two users, Storm's order depends on the sequence of its sort's comparisons.
+	// The FIFO strategy gets at most two users, because with more, Storm's order of topologies depends on the sequence of its sort's
+	// comparisons.
+	if priority == "FIFO" {
 		g.users = min(g.users, 2)
 	}
 	conf[config.ResourceAwareSchedulerPriorityStrategy] = Priorities + priority + "SchedulingPriorityStrategy"
@@ -166,7 +168,8 @@ func (g *generator) addTopology() error {
 			"onheap.memory.mb": pick(g, 64.0, 128, 128, 200, 384, 512), "offheap.memory.mb": pick(g, 0.0, 0, 0, 100, 512),
 			"cpu.pcore.percent": pick(g, 10.0, 10, 12.5, 40, 100),
 		}}
-		// Storm's generic priority strategy goes wrong once it has seen a resource that no supervisor offers.
+		// Components request only generic resources that some supervisor offers, because Storm's generic priority strategy goes wrong once
+		// it has seen any other resource.
 		name := pick(g, "gpu.count", "network")
 		if g.oneIn(8) && slices.ContainsFunc(g.c.Supervisors, func(s ResourceSupervisor) bool { return s.Resources[name] > 0 }) {
 			parts[i].Resources[name] = pick(g, 0.5, 1, 2)
@@ -229,7 +232,8 @@ func (g *generator) drawTopologyConf(anyPart func() string) config.Conf {
 	return conf
 }
 
-// shake makes an answer the current assignment, and then changes the cluster at random.
+// shake makes a scheduler's answer the current assignment of the case. It may also add a supervisor, remove a supervisor or remove a
+// topology, at random.
 func (g *generator) shake(a Answer) {
 	c, lost := g.c, ""
 	switch g.IntN(5) {
