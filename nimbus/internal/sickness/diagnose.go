@@ -63,9 +63,9 @@ type Subject struct{ Host, From string }
 // Fault describes what is wrong with a host or link.
 type Fault struct {
 	Kind Kind
-	// Took is how long the disk, link or network has been unresponsive, or its latency if it is only slow. For a slow one, Usual is the
-	// latency with which Took was compared: the median of the cluster's disks, the median of the primary's other links, or, for a network,
-	// the delay of the slowest disk involved.
+	// Took is how long the disk, link or network has been unresponsive, or its latency if it is only slow.
+	// Usual is the latency with which a slow Took was compared. For a disk it is the median of the cluster's disks, and for a link the
+	// median of the primary's other links. For a network it is the delay of the slowest disk involved.
 	Took, Usual time.Duration
 	// Dir is the directory on the faulty disk, and Error is the error that the disk returned, if any. Both are empty for network faults.
 	Dir, Error string
@@ -76,7 +76,7 @@ type Cluster struct {
 	// Supervisors lists the live supervisors. Hosts lists the live supervisors that are registered as replica hosts.
 	Supervisors, Hosts []string
 	// Replaced lists the supervisors that had a fault or were on probation at the previous assessment, and that no commit needs any longer.
-	// Those that are set aside and still block commits do not count towards the limit on hosts that are set aside.
+	// If one of these supervisors is set aside and still blocks commits, it does not count towards the limit on hosts that are set aside.
 	Replaced []string
 	// Timeout is the failure detector's current timeout, which is longer in an overloaded cluster.
 	Timeout time.Duration
@@ -140,7 +140,8 @@ func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fa
 			unreachable = append(unreachable, silence)
 		}
 	}
-	// At least two hosts must be unreachable, because with only one, nothing shows which end of the link is at fault.
+	// A primary counts as cut off only if at least two hosts are unreachable, because a single broken link does not show which of its ends
+	// is at fault.
 	if len(unreachable) >= 2 && 2*len(unreachable) > len(contacts) {
 		return Fault{Kind: CutOff, Took: slices.Max(unreachable)}, true
 	}
@@ -148,13 +149,14 @@ func (e evidence) diagnoseHost(report monitor.Symptoms, usual time.Duration) (Fa
 		return fault, true
 	}
 	sync := millis(disk.SyncMillis)
-	allCrawl := min(sync, usual) >= strainedAfter // If most disks are very slow, each is reported although none stands out.
+	// If most disks in the cluster are very slow, each very slow disk counts as a fault, although none is much slower than the median.
+	allCrawl := min(sync, usual) >= strainedAfter
 	return Fault{Kind: SlowDisk, Took: sync, Usual: usual, Dir: disk.Dir}, allCrawl || isSlow(sync, usual)
 }
 
-// diagnoseNetwork returns a fault of a primary's own network (CutOff or SlowNetwork), and whether there is one. There is if the primary
-// waits too long for every replica host to which it sends changes, at least two, and neither the size of the changes nor a slow disk
-// explains the waits.
+// diagnoseNetwork returns a fault of a primary's own network (CutOff or SlowNetwork), and whether it has found a fault. The network is at
+// fault if the primary sends changes to at least two replica hosts, and waits too long for all of them. Waits that the size of the changes
+// or a slow disk explains do not count.
 func (e evidence) diagnoseNetwork(report monitor.Symptoms, contacts []monitor.Contact) (Fault, bool) {
 	var transfer time.Duration
 	var waits, latencies []time.Duration

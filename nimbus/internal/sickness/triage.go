@@ -112,8 +112,9 @@ func (t *Triage) Assess(c Cluster, reports map[string]monitor.Symptoms, now time
 	return cases
 }
 
-// retiredAmong returns the hosts of the cases in open that are set aside, still block commits, and are in replaced, which lists the hosts
-// that no commit needs any longer. Like dead hosts, they do not count towards the limits on how many hosts may be set aside.
+// retiredAmong returns the sick hosts that have been replaced: each is set aside and still blocks commits, but no commit needs it any
+// longer. open has the cases to examine, and replaced lists the hosts that no commit needs. Like dead hosts, the returned hosts do not
+// count towards the limits on how many hosts may be set aside.
 func retiredAmong(open []*history, replaced []string) map[string]bool {
 	retired := map[string]bool{}
 	for _, h := range open {
@@ -155,7 +156,9 @@ func (t *Triage) persistent(faults map[Subject]Fault, now time.Time) map[Subject
 		}
 		slowSince[subject] = since
 		h := t.histories[subject]
-		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits() // A slow network moves executors, so a relapse must last too.
+		// If a disk or link that is set aside is slow again, the fault counts at once. A slow network must again last for slowAfter,
+		// because that fault makes executors move.
+		relapses := h != nil && h.Aside && fault.Kind.AllowsCommits()
 		if now.Sub(since) < slowAfter && !relapses {
 			delete(faults, subject)
 		}
@@ -212,7 +215,7 @@ func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now tim
 }
 
 // rank returns the priority with which a host or link is set aside when not all can be, where 0 is the highest. Faults that block commits
-// come first, then other lasting faults, and then probations. Within each class, those that are already set aside come first.
+// come first, then other lasting faults, and then probations. Within each class, the hosts and links that are already set aside come first.
 func (h *history) rank() int {
 	rank := 4
 	switch {
@@ -258,7 +261,9 @@ func choose(open []*history, supervisors int, general bool) {
 	links := map[string]int{}
 	for _, h := range open {
 		taken := hosts
-		if h.Blocks() { // Set-aside hosts that still work can take replicas if need be, so they do not count against a blocking link.
+		// When a link that blocks commits is checked against its primary's limit, the set-aside hosts that still work are not counted,
+		// because they can take replicas if need be.
+		if h.Blocks() {
 			taken = blockingHosts
 		}
 		if h.From != "" && set(h, taken+links[h.From] < supervisors/2) {
