@@ -111,7 +111,7 @@ func (p *Peers) runAudits(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-everything.C:
-			_ = p.Survey(ctx) // each failed audit has been requested again
+			_ = p.Survey(ctx) // The error is ignored, because Survey has scheduled each failed audit again.
 		case <-again:
 			names, again = p.host.disputes(), nil
 		case <-p.auditWake:
@@ -212,8 +212,8 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	return p.withdraw(ctx, name)
 }
 
-// newer returns the record that an audit stores: the freshly read record w, or the already stored record if both are the same version, so
-// that nothing is written.
+// newer returns the record that an audit is to store. That is the freshly read record w, unless the stored record is the same version. It
+// then returns the stored record, so that the audit writes nothing.
 func newer(stored *replica.SetRecord, w replica.SetRecord) *replica.SetRecord {
 	if stored != nil && stored.Config.Stamp() == w.Config.Stamp() {
 		return stored
@@ -256,8 +256,8 @@ func (p *Peers) retire(name stateapi.Name) {
 }
 
 // dispute keeps the data that the record w does not account for, and reports it to Nimbus in a claim. If this machine is the primary and w
-// is merely an older version of its stored record, it keeps working, because its replicas still fence it. Otherwise it stops being the
-// primary.
+// is merely an older version of its stored record, the machine stays the primary, which is safe because its replicas would still fence it.
+// Otherwise the machine stops being the primary.
 func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.SetRecord) error {
 	k, name, now := p.host, held.Def.Name, time.Now()
 	k.mu.Lock()

@@ -69,7 +69,7 @@ func (t *TLS) Greet(conn net.Conn, key []byte, dialed bool) (net.Conn, error) {
 // exchangeGreetings returns the greetings of the dialer and of the listener, in this order, and whether both offer TLS.
 func exchangeGreetings(rw io.ReadWriter, offer string, dialed bool) (both []byte, encrypted bool, _ error) {
 	nonce := make([]byte, nonceSize)
-	_, _ = rand.Read(nonce) // never fails
+	_, _ = rand.Read(nonce) // crypto/rand.Read never returns an error.
 	copy(nonce[nonceSize-len(offer):], offer)
 	mine := slices.Concat(binary.LittleEndian.AppendUint32([]byte(magic), Version), nonce)
 	if _, err := rw.Write(mine); err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// A request that carries queued changes to a learner (kindBacklog) ends with the change that brings it to one of these limits.
-// maxBacklogChanges keeps the request's JSON head below framing.MaxHead.
+// A request that carries queued changes to a learner (kindBacklog) is full once it has maxBacklogChanges changes or maxBacklogBytes bytes.
+// The limit on changes keeps the request's JSON head below framing.MaxHead.
 const maxBacklogChanges, maxBacklogBytes = 2048, 4 << 20
 
 // backlogEntry describes one change in a kindBacklog request. The request's body has the changes' parts in the same order.
@@ -48,7 +48,9 @@ func (t *task) sendBacklog(ctx context.Context, primary *replica.Primary, l *lin
 		h, body := backlogRequest(t.def, at.shard, queue, in.singly)
 		_, err := t.callInEpoch(ctx, primary, at, l, h, body...)
 		if h.Kind == kindBacklog && errors.Is(err, errRefused) {
-			in.singly = true // A host of gust 0.2.0 does not know kindBacklog. A refusal for another reason fails the next request too.
+			// A host of gust 0.2.0 refuses requests with several changes (kindBacklog), so the changes are now sent one at a time. If the
+			// host has refused for another reason, the next request fails too.
+			in.singly = true
 			continue
 		} else if err != nil {
 			return err

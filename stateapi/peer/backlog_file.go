@@ -60,6 +60,6 @@ func (b *backlogFile) load(queue []queued) error {
 
 func (b *backlogFile) close() {
 	if b.file != nil {
-		_ = b.file.Close() // its content is no longer needed
+		_ = b.file.Close() // An error in closing is ignored, because the queued changes in the file are no longer needed.
 	}
 }

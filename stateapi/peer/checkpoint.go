@@ -39,7 +39,7 @@ const (
 // checkpoint is the content of the checkpoint file: the metadata of all replicas as of one position in the journal.
 type checkpoint struct {
 	Version  int
-	From     uint64 // the journal is replayed from here
+	From     uint64 // the journal position at which the replay begins at startup
 	BaseFile uint64
 	Tasks    []savedTask
 	Records  []*replica.SetRecord `json:",omitempty"`
@@ -54,7 +54,8 @@ type savedTask struct {
 // savedShard is one replica's metadata in the checkpoint.
 type savedShard struct {
 	hostedShard
-	LastWrite uint64 `json:",omitempty"` // Position.Written, which the field hostedShard.Written hides from JSON
+	// LastWrite stores the replica's Position.Written. That field is missing from the JSON, because hostedShard.Written has the same name.
+	LastWrite uint64 `json:",omitempty"`
 }
 
 // loadCheckpoint reads the checkpoint, and returns the position from which to replay the journal. It treats a damaged checkpoint as a
@@ -117,7 +118,7 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	// Encoding happens outside mu, because there may be 100,000 parts and commits need the lock. That is safe because tails and pieces are
 	// never changed in place.
 	data, err := json.Marshal(c)
-	if err == nil { // the checkpoint must not refer to journal entries that a power loss could take away
+	if err == nil { // Sync the journal first, so that the checkpoint refers to no entry that a power loss could take away.
 		err = k.journal.Sync(ctx, c.From)
 	}
 	if err != nil {
@@ -130,7 +131,8 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
 	k.saved = c.From
 	k.mu.Unlock()
-	// Files are being read, and waiting would block further readers. The next checkpoint truncates the journal instead.
+	// The journal is not truncated while replicas are being read, because waiting for filesMu would block further readers. The next
+	// checkpoint truncates it instead.
 	if !k.filesMu.TryLock() {
 		return nil
 	}
@@ -157,7 +159,7 @@ func (k *ReplicaHost) sweep() error {
 	if err != nil {
 		return fmt.Errorf("open the replica store: %w", err)
 	}
-	// The journal's replay has scheduled files for removal that may be gone already, so the list is rebuilt from the directory.
+	// The list of obsolete files is rebuilt from the directory, because the journal's replay has listed files that may be gone already.
 	k.obsolete = nil
 	exists := map[string]bool{}
 	for _, e := range entries {
@@ -221,7 +223,7 @@ func (k *ReplicaHost) removeObsolete() {
 	k.obsolete = nil
 	k.mu.Unlock()
 	if len(names) == 0 || k.journal.Sync(context.Background(), k.journal.End()) != nil {
-		return // until the journal entries that replace these files are durable, a restart would need them
+		return // Obsolete files stay until the journal entries that replace them are durable, as a restart would need them.
 	}
 	for _, name := range names {
 		if name == "" { // a shard without keys has no file

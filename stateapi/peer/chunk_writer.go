@@ -21,7 +21,7 @@ const urgencyPause = 20 * time.Millisecond
 type upload struct {
 	ctx      context.Context //nolint:containedctx // an upload is a single request
 	link     *link
-	exchange *exchange // nil until a frame of images is sent, which never happens for an empty shard
+	exchange *exchange // the request; nil until a frame of images is sent, which never happens for an empty shard
 }
 
 // send sends a frame of images.
@@ -64,7 +64,7 @@ type chunkWriter struct {
 	send  func(piece []byte) error
 	buf   []byte
 
-	urgent func() bool // if set, it reports whether the next chunk is exempt from the limit
+	urgent func() bool // reports whether the next chunk is exempt from the bandwidth limit; may be nil
 }
 
 // image adds an image, preceded by its length as a u64, and sends every chunk that is then full.

@@ -55,7 +55,8 @@ func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.K
 	case t.primary == nil:
 		return nil, fmt.Errorf("the state was recovered from its replicas and is still being written to disk: %w", stateapi.ErrNotReady)
 	}
-	// If a migration stops this primary during the wait, the change still goes ahead, because the target's last request waits for it.
+	// The change goes ahead even if a migration stops this primary while it waits for the replicas, because the migration target's last
+	// request waits for the change.
 	if err := t.awaitReplicas(ctx); err != nil {
 		return nil, err
 	}
@@ -114,7 +115,8 @@ func (p *Peers) Spread(ctx context.Context, def stateapi.Definition) error {
 	if err := p.replicate(ctx, def); err != nil {
 		return err
 	}
-	// The record may have changed in the meantime. No change is acknowledged under a record that is not on this disk.
+	// The replica-set record may have changed while the change was replicated. The record is saved first, because no change is acknowledged
+	// under a record that is not on this disk.
 	return p.saveRecords(ctx)
 }
 

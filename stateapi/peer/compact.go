@@ -112,7 +112,7 @@ func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 		if err != nil {
 			k.log.Warn("cannot write the checkpoint of the replica store, so its journal keeps growing", zap.Error(err))
 		}
-		_ = clock.Wait(ctx, scanPause) // the select above notices the end of ctx
+		_ = clock.Wait(ctx, scanPause) // The error is ignored, because the loop's next select notices the end of ctx.
 	}
 }
 
@@ -331,7 +331,8 @@ func shardRange(shard, shards int) (prefix uint64, depth uint8) {
 // installShard copies a shard's keys from an image into a table.
 func installShard(t *table.Table, shard int, image []byte) error {
 	prefix, depth := shardRange(shard, t.Shards())
-	valid, err := table.ValidateOwn(image) // a full check is left to writeBase, which checks the merged images
+	// The image gets only a quick check here, because writeBase fully checks the images that result from the merge.
+	valid, err := table.ValidateOwn(image)
 	if err != nil {
 		return err
 	}

@@ -45,16 +45,16 @@ type Contact struct {
 
 // contactLog holds the measurements of one replica host. Its zero value is ready.
 type contactLog struct {
-	mu          sync.Mutex // guards all below
+	mu          sync.Mutex // guards the fields below
 	requests    uint64
-	inFlight    map[uint64]time.Time // when each unanswered request began, by its number
+	inFlight    map[uint64]time.Time // when each unanswered request began, by the request's number
 	failedSince time.Time            // the beginning of the first request that has failed since the last answer, or zero
 	silentSince time.Time            // the beginning of the first ping since the last answer, or zero
 	failedAt    time.Time            // when a request last failed; a recent failure means that it is being retried
 	pinging     bool
 	latency     time.Duration
 	measuredAt  time.Time // when latency was set, so that an old value is not reported
-	polled      bool      // latency has been reported, so the next measurement replaces it
+	polled      bool      // the value of latency has been reported, so the next measurement replaces it
 	pending     int64     // the bytes that are on their way to the host
 	maxPending  int64     // the highest value of pending since the last poll
 }
@@ -83,7 +83,8 @@ func (c *contactLog) addPending(size int64) {
 // begin starts to time a request to the host, and returns the function to call with the request's outcome. Only changes, syncs and surveys
 // are timed.
 func (c *contactLog) begin(kind string) (end func(error)) {
-	if kind != kindAppend && kind != kindSync && kind != kindSurvey { // Other requests take long even on a healthy host.
+	// Only changes, syncs and surveys are timed, because other requests take long even on a healthy host.
+	if kind != kindAppend && kind != kindSync && kind != kindSurvey {
 		return func(error) {}
 	}
 	began := time.Now()

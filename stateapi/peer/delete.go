@@ -67,7 +67,7 @@ func (k *ReplicaHost) Forget(
 		if err != nil {
 			return fmt.Errorf("check for obsolete replicas: %w", err)
 		}
-		if !w.Exists() || k.admit(w) != admitted { // a record that is missing, old or unrelated permits nothing
+		if !w.Exists() || k.admit(w) != admitted { // A missing, old or unrelated record permits no deletion; an audit decides.
 			k.requestAudit(def.Name)
 			continue
 		}
@@ -98,11 +98,13 @@ func (k *ReplicaHost) dropShards(ctx context.Context, name stateapi.Name, unneed
 	if len(h.Items) == 0 {
 		return nil
 	}
-	if err := k.saveRecords(ctx); err != nil { // so that a record rebuilt from this machine's stored record does not list the replicas
+	// The record is saved before the replicas are deleted. Nimbus may rebuild a lost record from this machine's stored record, which must
+	// then not list the deleted replicas.
+	if err := k.saveRecords(ctx); err != nil {
 		return err
 	}
-	// No lock is held since the replicas were chosen. If a primary has begun to use them meanwhile, it finds them missing and sends them
-	// again.
+	// No lock has been held since the replicas were chosen for deletion. If a primary has begun to use them meanwhile, that primary finds
+	// them missing and sends them again.
 	if _, err := k.applyWithReserve(ctx, h, nil); err != nil {
 		return err
 	}

@@ -69,16 +69,17 @@ func checkBlock(s replica.Stripe, index int, row int64, stored []byte) ([]byte, 
 }
 
 func codeOf(s replica.Stripe) (reedsolomon.Encoder, error) {
-	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1)) // shards are already coded in parallel
+	// One goroutine for each encoder is enough, because several shards are already coded in parallel.
+	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1))
 }
 
 // striper erasure-codes the images of a shard as they are exported. It cuts them into rows of k blocks, adds the parity blocks, and passes
 // each block to send with the index of its piece.
 type striper struct {
-	stripe replica.Stripe // Bytes counts what has been coded so far
+	stripe replica.Stripe // the new stripe; its Bytes counts what has been coded so far
 	code   reedsolomon.Encoder
-	send   func(index int, stored []byte) error // must not retain the bytes
-	rest   []byte                               // the bytes that do not fill a row yet
+	send   func(index int, stored []byte) error // sends a block of piece index; it must not retain the bytes
+	rest   []byte                               // the snapshot's bytes that do not fill a row yet
 	blocks [][]byte
 }
 

@@ -54,9 +54,9 @@ type ReplicaHost struct {
 	unindexed chan struct{} // signals runIndexer that replicas have changed, so their key indexes are behind
 
 	crowded chan struct{} // signals that a write has found the disk full; see Crowded
-	local   *Peers        // this machine as a primary, or nil; see FeedFrom
+	local   *Peers        // the same machine in its role as a primary, or nil; see FeedFrom
 	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
-	lookUps atomic.Uint64 // counts the look-ups of keys; while it rises, transfers slow down for them
+	lookUps atomic.Uint64 // counts look-ups of keys; transfers to a load are paced while the count rises
 	fetches atomic.Int32  // the transfers to recoveries in progress; merges pause while there are any
 
 	fault atomic.Pointer[writeFault] // the current series of failed writes to the journal, or nil
@@ -64,7 +64,7 @@ type ReplicaHost struct {
 	activating sync.Mutex   // held while an import's replicas are renamed or deleted; taken before filesMu
 	filesMu    sync.RWMutex // held for reading while files are read, for writing while they are removed
 
-	mu          sync.Mutex // guards all below; not held while the journal is synced
+	mu          sync.Mutex // guards the fields below; not held while the journal is synced
 	journal     *journal.Journal
 	tasks       map[stateapi.Name]*hostedTask
 	records     *records
@@ -78,10 +78,10 @@ type ReplicaHost struct {
 // hostedTask holds the replicas of one task's shards on this host.
 type hostedTask struct {
 	def         stateapi.Definition
-	fence       uint64 // the highest epoch of its deleted replicas; a new replica starts with it, which fences older primaries
+	fence       uint64 // the highest epoch of the task's deleted replicas; new replicas refuse older epochs
 	shards      map[int]*hostedShard
-	lastRequest time.Time // when a peer last made a request for it; zero if none has since the start
-	checked     time.Time // when Forget last read its record to look for obsolete replicas
+	lastRequest time.Time // when a peer last made a request for the task; zero if none has since startup
+	checked     time.Time // when Forget last read the task's record to look for obsolete replicas
 }
 
 // hostedShard is one replica: a base file or an erasure-coded piece, followed by a tail of parts. The exported fields are stored in the
@@ -89,22 +89,22 @@ type hostedTask struct {
 type hostedShard struct {
 	replica.Replica
 	replica.Shelf
-	Base      string `json:",omitempty"` // the file's name in the ReplicaHost's directory; empty if there is no full snapshot
+	Base      string `json:",omitempty"` // the name of the replica's base file; empty if it has no full snapshot
 	BaseBytes int64  `json:",omitempty"`
 	Tail      []part `json:",omitempty"` // the committed parts that follow the base
 	Prepared  part   `json:",omitzero"`  // the part of the pending Prepare (Position.Pending)
 	Written   part   `json:",omitzero"`  // the part of the Write that is not final (Position.Writing)
 
-	damaged uint64 // the ID of the stripe whose piece has a bad block here, so that a new piece is asked for
+	damaged uint64 // the ID of the stripe whose piece has a bad block here; the host asks for a new piece
 }
 
 // part locates one shard's part of a batch in the journal.
 type part struct {
-	Position uint64 // the position of the journal entry
-	Offset   int    // the offset in the entry's body
+	Position uint64 // the position of the journal entry that holds the part
+	Offset   int    // the part's offset in the body of its journal entry
 	Size     int
-	Sum      uint32        // CRC-32C
-	Level    replica.Level `json:",omitzero"`  // in a tail, the batch's level; a snapshot that covers it replaces this part
+	Sum      uint32        // the CRC-32C of the part's bytes
+	Level    replica.Level `json:",omitzero"`  // for a part in a tail, its batch's level; a snapshot at that level includes the part
 	File     string        `json:",omitempty"` // if set, the part was moved from the journal to this file, at Offset
 }
 
@@ -155,8 +155,8 @@ func (k *ReplicaHost) Open() error {
 			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
 		}
 	}
-	// The journal's start is missing, so the checkpoint was lost and all replicas are incomplete. A new checkpoint keeps the next start
-	// from discarding them again.
+	// The journal has been truncated beyond the position at which the replay must begin, so a checkpoint was lost. All replicas are marked
+	// incomplete, and a new checkpoint is written so that the next startup does not discard them again.
 	if j.Start() > from {
 		k.damaged(&journal.DamageError{File: filepath.Join(k.dir, checkpointFile), End: j.Start()})
 		if err := k.withReserve(func() error { return k.saveCheckpoint(context.Background()) }); err != nil {
@@ -239,7 +239,7 @@ func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 		if h.Load != "" && v == replica.Taken {
 			k.unstage(h, it.Shard)
 		}
-		if h.Kind != kindAppend { // appends are frequent, and never free a file
+		if h.Kind != kindAppend { // Appends skip the search for files that have become obsolete, as they are frequent and free no file.
 			kept := s.files()
 			freed := slices.DeleteFunc(old.files(), func(name string) bool { return slices.Contains(kept, name) })
 			k.obsolete = append(k.obsolete, freed...)

@@ -64,18 +64,18 @@ func (x *replicaIndexes) keepOnly(wanted map[hostedID]bool) {
 
 // replicaIndex says which image or part of one replica has a key, so that a look-up need not read the whole replica.
 type replicaIndex struct {
-	mu      sync.Mutex       // guards all below; taken before filesMu
-	base    string           // the base file that was indexed; another base makes the index invalid
+	mu      sync.Mutex       // guards the fields below; taken before filesMu
+	base    string           // the base file that was indexed; the index is invalid once the replica has another base
 	images  []imagePlace     // where each image is in the base file, in the order of their key hashes
-	first   part             // the tail's first part when it was indexed; another first part makes the index invalid
+	first   part             // the tail's first part when it was indexed; the index is invalid once that part differs
 	parts   int              // how many parts of the tail are indexed
-	cleared int              // if a part removes all keys, the number of parts up to it, which look-ups skip
-	newest  map[uint32]int32 // by the low 32 bits of a key's hash, the newest part of the tail with that hash
+	cleared int              // how many of the tail's first parts look-ups skip, because the last of them removes all keys
+	newest  map[uint32]int32 // maps the low 32 bits of a key's hash to the newest part of the tail with a matching key
 }
 
 // imagePlace locates an image in a base file.
 type imagePlace struct {
-	first, last    uint64 // its range of key hashes, from a header whose checksum has not been verified
+	first, last    uint64 // the image's range of key hashes, from a header whose checksum has not been verified
 	offset, length int64
 }
 
@@ -94,13 +94,13 @@ func (k *ReplicaHost) runIndexer(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			// The error is only logged, because Scrub and the look-ups detect and handle a damaged replica.
+			// A failure to index a replica is only logged, because Scrub and the look-ups detect and handle a damaged replica.
 			if err := k.refreshIndex(id); err != nil {
 				k.log.Debug("cannot index a replica", zap.Any("state", id.task.Name), zap.Int("shard", id.shard), zap.Error(err))
 			}
 		}
-		k.removeObsolete()              // removes the obsolete files that the indexing has kept from being removed
-		_ = clock.Wait(ctx, indexPause) // the select notices the end of ctx
+		k.removeObsolete()              // Obsolete files could not be removed while the indexing read the replicas, so remove them now.
+		_ = clock.Wait(ctx, indexPause) // The error is ignored, because the following select notices the end of ctx.
 		select {
 		case <-ctx.Done():
 			return
@@ -200,7 +200,7 @@ func (k *ReplicaHost) imagesOf(held hostedShard) ([]imagePlace, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = base.Close() }() // only read from
+	defer func() { _ = base.Close() }() // The file was only read, so an error in closing it loses nothing.
 	return placeImages(base, held.BaseBytes)
 }
 

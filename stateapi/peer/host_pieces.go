@@ -114,7 +114,7 @@ func (s *hostedShard) spill(file string, it item) replica.Verdict {
 	if s.Stripe != it.Stripe || it.Parts > len(s.Tail) {
 		return replica.Refused
 	}
-	s.Tail = slices.Clone(s.Tail) // a recovery may be reading the old slice
+	s.Tail = slices.Clone(s.Tail) // The tail is copied before it is changed, because a recovery may be reading it.
 	for i, offset := s.spilled(), 0; i < it.Parts; i++ {
 		s.Tail[i].File, s.Tail[i].Offset = file, offset
 		offset += s.Tail[i].Size
@@ -138,7 +138,7 @@ func (k *ReplicaHost) spill(ctx context.Context, w shardView) error {
 		if body, err = k.readPart(p); err != nil {
 			break
 		}
-		_, _ = out.Write(body) // Flush reports any error
+		_, _ = out.Write(body) // A write error can be ignored here, because the writer's Flush reports it.
 	}
 	if err := errors.Join(err, out.Flush(), f.Sync(), f.Close(), regularfile.SyncDir(k.dir)); err != nil {
 		return err
@@ -153,7 +153,7 @@ func (k *ReplicaHost) readAt(file string, offset int64, size int) ([]byte, error
 	f, err := os.Open(filepath.Join(k.dir, file))
 	if err == nil {
 		_, err = f.ReadAt(b, offset)
-		_ = f.Close() // only read from
+		_ = f.Close() // The file was only read, so an error in closing it loses nothing.
 	}
 	return b, asDamage(err)
 }

@@ -39,8 +39,8 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 			}
 		}
 	case kindStage:
-		// The piece is staged whatever its epoch. An old primary's piece does no harm, and the current primary's changes may already have
-		// brought a newer epoch.
+		// A piece is staged even if it comes from an older epoch than the replica has seen. An old primary's piece does no harm, and the
+		// current primary's changes may have brought a newer epoch while its piece was in transit.
 		s.Seal(it.Epoch)
 		v, it.Piece.File = replica.Taken, h.Base
 		s.Stage(it.Piece)

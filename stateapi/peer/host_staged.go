@@ -29,7 +29,7 @@ func (k *ReplicaHost) Staged() (all []shard.Staged) {
 		if !staged || len(t.shards) == 0 {
 			continue
 		}
-		// The replicas are from before this process started, so the time until they expire counts from now.
+		// Staged replicas without a request are from before this process started, so the time until they expire counts from now.
 		if t.lastRequest.IsZero() {
 			t.lastRequest = time.Now()
 		}
@@ -116,7 +116,7 @@ func (k *ReplicaHost) activateShard(w *replica.SetRecord, i int) error {
 		var err error
 		pending, err = k.readPart(s.Prepared)
 		if errors.Is(err, stateapi.ErrCorrupt) {
-			return nil // The primary sends the replica again.
+			return nil // The staged replica is damaged, so it is skipped, and the primary sends the replica again.
 		}
 		if err != nil {
 			return err

@@ -32,24 +32,24 @@ type link struct {
 	tls     *TLS
 	addr    func(context.Context) (string, error)
 	hello   head
-	buffers *sync.Pool  // of *[maxChunk]byte, into which received images are read; may be nil
+	buffers *sync.Pool  // a pool of *[maxChunk]byte, into which received images are read; may be nil
 	contact *contactLog // the peer's measurements, in which the bytes being sent are counted; may be nil
 
 	writing sync.Mutex // held while a frame is written, and while the connection is made
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	conn    net.Conn
 	out     *bufio.Writer
 	last    uint64 // the ID of the newest request
 	waiting map[uint64]*exchange
-	closed  bool // the link is not dialed again
+	closed  bool // the link has been closed, and is not dialed again
 }
 
 // exchange is one request and the frames that answer it.
 type exchange struct {
 	link   *link
 	id     uint64
-	frames chan frame    // closed when the connection is gone
+	frames chan frame    // delivers the frames of the answer; closed when the connection is gone
 	done   chan struct{} // closed when the caller wants no more frames
 }
 
@@ -153,7 +153,7 @@ func (l *link) connect(ctx context.Context) error {
 	closed := l.closed
 	l.mu.Unlock()
 	if connected || closed {
-		return nil // a write will detect a broken connection
+		return nil // Nothing is dialed. If the link is broken or closed, the caller's next write reports that.
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -166,7 +166,7 @@ func (l *link) connect(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
 	deadline, _ := ctx.Deadline()
-	_ = raw.SetDeadline(deadline) // if the connection is closed, Greet reports it
+	_ = raw.SetDeadline(deadline) // This fails only on a closed connection, which the handshake (Greet) then reports.
 	c, err := l.tls.Greet(raw, l.key, true)
 	if err := errors.Join(err, raw.SetDeadline(time.Time{})); err != nil {
 		return errors.Join(err, raw.Close())
@@ -181,7 +181,7 @@ func (l *link) connect(ctx context.Context) error {
 		return errors.Join(errUnreachable, c.Close())
 	}
 	l.conn, l.out, l.waiting = c, out, map[uint64]*exchange{}
-	go l.read(c) // ends when the connection breaks or link.close is called
+	go l.read(c) // The reading goroutine ends when the connection breaks or link.close is called.
 	return nil
 }
 
@@ -210,7 +210,7 @@ func (l *link) write(h head, body ...[]byte) error {
 
 // read dispatches answers until the connection ends.
 func (l *link) read(c net.Conn) {
-	in := bufio.NewReader(c) // The buffer is small, so that little of a chunk is copied through it.
+	in := bufio.NewReader(c) // The read buffer is small, so that most of a large frame bypasses it and is not copied twice.
 	for {
 		h, body, err := l.readFrame(in)
 		if err != nil {

@@ -88,8 +88,8 @@ func (p *Peers) sendStaged(ctx context.Context, r *remote, def stateapi.Definiti
 }
 
 // hasOutdatedLoad reports whether this machine still has the staged data of the import with which the state began, although the state has
-// since been opened elsewhere or is being recovered here. The staged data must be deleted before this machine gets the real state, which it
-// would otherwise replace.
+// since been opened elsewhere or is being recovered here. The staged data must be deleted before this machine gets the real state, or the
+// outdated staged data would replace the real state.
 func (t *task) hasOutdatedLoad(ctx context.Context, c replica.Config) bool {
 	if c.Load == "" || (c.Owner == t.peers.Self) == c.Opened || t.peers.storeReady(ctx) != nil {
 		return false

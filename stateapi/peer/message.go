@@ -61,10 +61,10 @@ type head struct {
 	ID    uint64 `json:"id,omitempty"`
 	Kind  string `json:"kind,omitempty"`
 	Error string `json:"error,omitempty"`
-	Last  bool   `json:"last,omitempty"` // marks the last of several frames
+	Last  bool   `json:"last,omitempty"` // marks the last frame of a request or an answer
 
 	Task   stateapi.Definition `json:"task,omitzero"`
-	Record replica.Change      `json:"record,omitzero"` // in kindAppend and kindCarry: the change
+	Record replica.Change      `json:"record,omitzero"` // in kindAppend and kindCarry: the change whose parts are in the body
 	Items  []item              `json:"items,omitempty"`
 
 	Backlog []backlogEntry `json:"backlog,omitempty"` // in kindBacklog: the changes, in the order of their parts in the body
@@ -89,18 +89,18 @@ type head struct {
 type item struct {
 	Shard    int              `json:"shard"`
 	Epoch    uint64           `json:"epoch,omitempty"`
-	Previous uint64           `json:"previous,omitempty"` // in kindAppend: the shard's preceding change, to detect a gap
+	Previous uint64           `json:"previous,omitempty"` // in kindAppend: the number of the shard's preceding change, to detect a gap
 	Current  uint64           `json:"current,omitempty"`  // in kindSync: the number of the change in progress, or 0
-	Position replica.Position `json:"position,omitzero"`  // the position of the primary in kindSync, or of a snapshot
+	Position replica.Position `json:"position,omitzero"`  // the primary's position in kindSync; otherwise the position of a snapshot
 	Size     int              `json:"size,omitempty"`     // the size of the shard's part in the body
 	What     string           `json:"what,omitempty"`     // in frames for a recovery: what the body is, such as whatImages
 	Level    replica.Level    `json:"level,omitzero"`     // in kindLoad and kindLookUp: the batches that the replica must have
 	Verdict  replica.Verdict  `json:"verdict,omitempty"`  // in answers: whether the replica has accepted the request
 	Replica  replica.Replica  `json:"copy,omitzero"`      // in answers to a recovery: the replica's metadata
-	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece; in answers, of the replica
+	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece; in answers, the size of the replica
 	Parts    int              `json:"parts,omitempty"`    // in kindCompact and kindSpill: how many parts of the tail the file has
 
-	Knows replica.Knowledge `json:"knows,omitzero"` // in kindSync: the primary's changes, to detect that it is outdated
+	Knows replica.Knowledge `json:"knows,omitzero"` // in kindSync: which changes the primary has, to detect an outdated primary
 
 	// Stripe is the stripe that a request concerns. In kindFetch it is the stripe that the new primary has already decoded, and in answers
 	// the stripe in which the replica is anchored.

@@ -28,16 +28,16 @@ const tailWait = time.Second
 
 // migrationHead holds the fields of a frame's head that only migrations use.
 type migrationHead struct {
-	Since uint64 `json:"since,omitempty"` // in kindFollow: the epoch that named the target, which identifies the attempt
+	Since uint64 `json:"since,omitempty"` // in kindFollow: the epoch in which Nimbus named the target; identifies the attempt
 	// Interleave, in kindFollow, asks the source to send new commits between the images instead of after them. Release 0.1.0 neither sets
 	// nor heeds it.
 	Interleave bool `json:"interleave,omitempty"`
 
 	Shard int  `json:"shard,omitempty"` // the body is a chunk of an image of this shard
-	Whole bool `json:"whole,omitempty"` // the chunk is the last of its image
+	Whole bool `json:"whole,omitempty"` // the chunk in the body is the last chunk of its image
 
 	Batch bool `json:"batch,omitempty"` // the body is a commit made during the transfer, to apply to the keys sent so far
-	Clear bool `json:"clear,omitempty"` // all keys sent so far have been removed
+	Clear bool `json:"clear,omitempty"` // the state was cleared, so the target drops all keys sent so far
 
 	Change *shard.Change `json:"change,omitempty"` // a change for the target to journal; the body is its batch
 	Base   *shard.Finish `json:"base,omitempty"`   // ends the snapshot with its transaction ids; the body is the prepared batch
@@ -53,7 +53,7 @@ func (k *ReplicaHost) FeedFrom(p *Peers) { k.local, p.host = p, k }
 
 // migrationSource is the primary's side of the migration that one incoming connection serves.
 type migrationSource struct {
-	mu    sync.Mutex // held while a request is answered; guards all below
+	mu    sync.Mutex // held while a request is answered; guards the fields below
 	task  *task
 	since uint64
 	feed  *shard.Feed // collects the state's changes for the target; nil until the snapshot is requested

@@ -34,8 +34,9 @@ import (
 )
 
 const (
-	// A migration target has caught up when one answer with the primary's new changes is within any of these limits: its number of changes
-	// (as many as one Storm checkpoint makes), its size, or the time to fetch and apply it.
+	// A migration target has caught up once an answer with the primary's new changes is small or quick. One of three conditions is enough:
+	// the answer has at most shortTail changes (as many as one Storm checkpoint makes), it has at most shortTailBytes bytes, or it is
+	// fetched and applied within shortTailTime.
 	shortTail      = 2
 	shortTailBytes = 1 << 20
 	shortTailTime  = 200 * time.Millisecond
@@ -141,14 +142,15 @@ func (t *task) prepareMigration(ctx context.Context, h replica.MigrationTarget) 
 	if now := w.Config.Heir; now.Since != h.Since || now.Stage != replica.Copying {
 		return errors.New("the target has restarted, or was notified of the migration too late")
 	}
-	// The stale data here is deleted only if the primary answers, because the primary may be lost although Nimbus has not noticed it.
+	// A migration to a former primary deletes that machine's stale data. The current primary must answer first, because it may be lost
+	// although Nimbus has not noticed, and the stale data may then be needed.
 	if w.Config.KeepsStalePrimary(t.peers.Self) {
 		if err := t.peers.reach(ctx, w.Config.Owner); err != nil {
 			return fmt.Errorf("reach the source: %w", err)
 		}
 	}
 	t.mu.Lock()
-	t.stepDown() // the state may be returning before this machine has stepped down as its primary
+	t.stepDown() // This machine may still have the state open as its former primary, if the state is migrating back.
 	t.mu.Unlock()
 	return t.peers.Store.Evict(ctx, t.def.Name)
 }

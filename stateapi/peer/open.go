@@ -56,8 +56,8 @@ func (t *task) resume(ctx context.Context) error {
 		}
 		r = shard.Resumed{}
 	}
-	// The record is Opened because of a late report about an earlier recovery. The sources no longer protect the state, so it must reach
-	// this disk before it is used.
+	// The recovered state is not on this disk yet, but the record is already Opened, because Nimbus has applied a late report about an
+	// earlier recovery. The sources no longer protect the state, so it must reach this disk before it is used.
 	if r.Unsaved {
 		return fmt.Errorf("the recovered state is still being written to disk: %w", stateapi.ErrNotReady)
 	}
@@ -83,7 +83,7 @@ func (t *task) resume(ctx context.Context) error {
 	switch {
 	case t.retired:
 		return errRetired
-	case t.config.Epoch > c.Epoch: // a newer record has arrived meanwhile and must not be overwritten; step runs again
+	case t.config.Epoch > c.Epoch: // A newer record has arrived meanwhile, so the next step uses that record instead.
 		return nil
 	}
 	t.record = &w
@@ -174,7 +174,7 @@ func advance(at []replica.Position, r replica.Change) {
 	for i := range at {
 		if r.Touches(i) {
 			at[i].Advance(r)
-			at[i].Settle() // the primary began a later change, so r is final
+			at[i].Settle() // The primary has begun a later change, so this change is on all replicas and is final.
 		}
 	}
 }

@@ -75,7 +75,8 @@ func (t *task) isOutdatedIn(epoch uint64) bool {
 func (t *task) reportOutdated(ctx context.Context, c replica.Config) error {
 	// The report waits until the record lists a complete replica or stale data, because Nimbus would otherwise let the state begin empty.
 	if c.HasOtherData() {
-		report := replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Outdated: true, Lost: true} // Nimbus up to 0.5.0 knows only Lost.
+		// The report sets Lost as well as Outdated, because a Nimbus up to gust 0.5.0 does not know Outdated.
+		report := replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Outdated: true, Lost: true}
 		if err := t.peers.Control.Report(ctx, report); err != nil {
 			return err
 		}

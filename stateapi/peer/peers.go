@@ -48,7 +48,7 @@ type Control interface {
 // Config configures Peers.
 type Config struct {
 	Self    replica.Peer
-	Key     []byte // known to all peers of the site and to nobody else
+	Key     []byte // the secret by which peers authenticate; known to all peers of the site and to nobody else
 	Store   *shard.Store
 	Control Control
 	// CopyBytes limits the bytes per second for new replicas and migrations, so that they do not starve the topologies' streams. 0 means no
@@ -71,7 +71,7 @@ type Config struct {
 type Peers struct {
 	Config
 	log    *zap.Logger
-	limit  *rate.Limiter // enforces CopyBytes; nil if there is no limit
+	limit  *rate.Limiter // the bandwidth limit (Config.CopyBytes); nil if there is no limit
 	rounds chan struct{} // a semaphore that limits the rounds of erasure coding in progress
 	host   *ReplicaHost  // stores the records that this machine acts on; see ReplicaHost.FeedFrom
 
@@ -85,9 +85,9 @@ type Peers struct {
 	auditing  sync.Mutex    // held while tasks are compared with their records
 	auditWake chan struct{} // signals runAudits that there is work
 
-	mu      sync.Mutex      // guards all below
+	mu      sync.Mutex      // guards the fields below
 	ctx     context.Context //nolint:containedctx // Run's context; nil unless Run is active
-	group   sync.WaitGroup  // the goroutines that Run waits for, which it does without mu
+	group   sync.WaitGroup  // the goroutines that Run waits for; Run does not hold mu while it waits
 	remotes map[replica.Peer]*remote
 	tasks   map[stateapi.Name]*task
 
@@ -156,10 +156,12 @@ func (p *Peers) configure(w replica.SetRecord) bool {
 		switch {
 		case t == nil && w.Config.Owner != p.Self && !w.Config.Heir.Is(p.Self):
 			return true
-		// A record that does not cover the local data is ignored. The record of a removal passes, because it only ends the task.
+		// A record that does not cover the local data is ignored. The record of a removed state is applied without that check, because it
+		// only ends the task.
 		case w.Exists() && !p.admits(w):
 			return false
-		// The task has another definition, from a client or from before a removal, so a new task replaces it.
+		// The running task has another definition of the state than the record, which it got from a client or before the state was removed.
+		// It is retired, so that a new task replaces it.
 		case t != nil && t.def != w.Def:
 			t.retire()
 		case p.task(w.Def).configure(w):
@@ -196,7 +198,7 @@ func (p *Peers) Reread(ctx context.Context) error {
 			t.sendDue()
 		}
 		t.mu.Unlock()
-		if !hasRecord { // a task without a record reads its record itself
+		if !hasRecord { // A task that has no record yet is skipped, because it reads its record by itself.
 			continue
 		}
 		switch w, err := p.readRecord(ctx, t.def.Name); {
@@ -344,7 +346,7 @@ func (p *Peers) Damaged(name stateapi.Name) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stepDown()
-	t.adopted = 0 // so that a state that was recovered into memory is fetched again
+	t.adopted = 0 // Forget that a recovery has brought the state into memory, so that the damaged state is fetched again.
 	t.notify()
 }
 

@@ -24,9 +24,9 @@ type records struct {
 	// ReplicaHost.mu guards these maps. A stored record is replaced, never changed.
 	byName   map[stateapi.Name]*replica.SetRecord
 	unsaved  map[stateapi.Name]stateapi.Definition // the records that have changed since they were last journaled
-	disputed map[stateapi.Name]int64               // since when (Unix milliseconds) no record accounts for the data
-	// unchecked are the states that must not be used until an audit has checked them, each with what has gone back in time; see
-	// rollback.go.
+	disputed map[stateapi.Name]int64               // by state, since when (Unix milliseconds) no record accounts for its data
+	// unchecked has the states that must not be used until an audit has checked them. Each value says whether this machine's directory or
+	// the cluster state has gone back in time; see rollback.go.
 	unchecked map[stateapi.Name]Rollback
 	// noted is how many unchecked states the rollback files list, so that the files are rewritten only after a change. It is -1 if the
 	// files have not been rewritten since the start. Peers.auditing guards it.
@@ -56,7 +56,7 @@ type admission uint8
 
 const (
 	unsettled admission = iota // the record does not account for the data here, or that is not known yet; an audit decides
-	admitted                   // the record is now the stored record
+	admitted                   // the record covers the data here, and is now the stored record
 	outdated                   // the record is older than the stored record, and is not stored
 )
 
@@ -105,7 +105,9 @@ func (k *ReplicaHost) coversUnlabelled(w replica.SetRecord) bool {
 	case !held.HasData():
 		return true
 	case held.Primary && k.local.Self == w.Config.Owner && w.Config.Opened:
-		return true // only the stored record was lost, since Nimbus makes no supervisor with conflicting data the primary
+		// The opened record names this machine as the primary, and Nimbus never chooses a supervisor with conflicting data. The data
+		// therefore belongs to the record, and only the stored record was lost.
+		return true
 	}
 	return w.Classify(held.Stamp) == replica.Covered
 }
@@ -213,7 +215,8 @@ func (k *ReplicaHost) admitRequest(ctx context.Context, h *head) error {
 	switch k.admit(*w) {
 	case unsettled:
 		return errOtherHistory
-	// The sender's record is old. If it is of this history, the request goes on, because the replicas' epochs fence a former primary.
+	// The sender's record is older than the stored record. The request still goes on if both records are of the same history, because the
+	// replicas' own epochs fence a former primary.
 	case outdated:
 		if stored := k.stored(w.Def.Name); stored == nil || stored.Classify(w.Config.Stamp()) != replica.Covered {
 			return errOtherHistory

@@ -43,9 +43,9 @@ type recovery struct {
 	epoch uint64
 	store *shard.Adopting
 
-	mu        sync.Mutex          // guards all below
+	mu        sync.Mutex          // guards the fields below
 	sources   [][]replica.Peer    // the replica hosts to ask, by shard
-	found     []replica.Replica   // the metadata of each shard; Complete once the shard has arrived
+	found     []replica.Replica   // the metadata of each shard's fetched replica; Complete once the shard has arrived
 	undecided map[string][][]byte // the undecided parts, by kind (whatWriting or whatPrepared) and then by shard
 	bytes     int64
 
@@ -78,15 +78,17 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 		t.peers.Configure(w)
 		return nil
 	}
-	// An earlier attempt may have numbered changes in this epoch, so the loss is reported to get a new epoch.
+	// The record already lets this machine commit, so an earlier attempt at the recovery may have numbered changes in this epoch. The state
+	// is reported as lost, which makes Nimbus begin a new epoch, so that no number is used twice.
 	if c.Serves() {
 		if err := t.peers.Control.Report(ctx, replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Lost: true}); err != nil {
 			return err
 		}
 		return fmt.Errorf("the recovered state was lost before it was on disk; recovering it again: %w", stateapi.ErrNotReady)
 	}
-	// If an earlier process has saved the state in this epoch, it is kept. That process may have told Nimbus so, which Nimbus can apply at
-	// any time, and another fetch would take the state off the disk.
+	// If an earlier process has recovered the state and saved it in this epoch, the saved state is kept. That process may have reported to
+	// Nimbus that the state is on disk, and Nimbus can apply the report at any time. Another fetch would take the state off the disk
+	// meanwhile.
 	local, err := t.peers.Store.Resume(ctx, t.def.Name)
 	if err != nil {
 		return err

@@ -59,11 +59,11 @@ type loading struct {
 	load     *shard.Load
 	order    [][]replica.Offer // the sources of each shard, in the order in which to try them
 	cancel   context.CancelCauseFunc
-	began    time.Time // when the transfer began; only a young load pauses for downloads of code
+	began    time.Time // when the transfer began; it pauses for downloads of code only until yieldFor has passed
 
 	epoch uint64 // the newest epoch in which Nimbus lets the load go on; guarded by the task's mu
 
-	mu      sync.Mutex                   // guards all below
+	mu      sync.Mutex                   // guards the fields below
 	sources map[replica.Peer]*loadSource // the hosts that the load reads; the set is fixed when the load is planned
 }
 
@@ -227,7 +227,8 @@ func (l *loading) fetchAll(ctx context.Context) error {
 		}
 	}
 	err := group.Wait()
-	if l.hasEnded() { // A client that has removed all keys needs none of the transfers, whatever became of them.
+	// The load may have ended before its transfers, as when a client removes all keys. The errors of the transfers then do not matter.
+	if l.hasEnded() {
 		return l.load.Err()
 	}
 	return err
@@ -263,7 +264,7 @@ func (l *loading) fetchShard(ctx context.Context, i int) error {
 			return err
 		}
 		if (turn+1)%len(sound) == 0 {
-			_ = clock.Wait(ctx, retryPause) // the next attempt notices the end of ctx
+			_ = clock.Wait(ctx, retryPause) // The error is ignored, because the next attempt notices the end of ctx.
 		}
 	}
 	return nil

@@ -25,7 +25,7 @@ type loadSource struct {
 	ctx    context.Context //nolint:containedctx // ends with the load, or when Nimbus drops the source
 	cancel context.CancelFunc
 
-	// The mu of the loading to which the source belongs guards link and failed.
+	// The fields link and failed are guarded by loading.mu of the load that reads from this source.
 	link   *link // the connection for look-ups; nil until a look-up needs it
 	failed bool  // the last look-up has failed, so the other sources are asked first
 }

@@ -30,7 +30,7 @@ const (
 // saving tracks the background write of one recovered state to this machine's disk.
 type saving struct {
 	began time.Time
-	done  bool // guarded by the task's mu
+	done  bool // the recovered state is on the disk; guarded by the task's mu
 }
 
 // recoveryStep returns the action that a recovery needs next: to fetch the state, or to open it for changes once Nimbus allows that. It
@@ -86,7 +86,7 @@ func (t *task) save(ctx context.Context, s *saving, store *shard.Adopting) {
 			return
 		}
 		t.peers.log.Warn("cannot write a recovered state to disk; trying again", zap.Any("state", t.def.Name), zap.Error(err))
-		_ = clock.Wait(ctx, savePause) // the loop notices the end of ctx
+		_ = clock.Wait(ctx, savePause) // The error is ignored, because the retry loop notices the end of ctx.
 	}
 }
 
@@ -98,7 +98,7 @@ func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time
 	loading := t.isLoading()
 	t.mu.Unlock()
 	switch left := quickSave - time.Since(s.began); {
-	// Each commit runs this function, so a report that has just been sent is not repeated yet.
+	// Each commit runs reportRecovery, so the report that the state is on disk is repeated only after reportPause.
 	case s.done && t.reported == c.Epoch && time.Since(t.reportedAt) < reportPause:
 		return time.After(reportPause)
 	case s.done:
@@ -126,7 +126,8 @@ func (t *task) serve(ctx context.Context, c replica.Config) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.retired || !t.config.Serves() || t.config.Epoch != c.Epoch || t.adopted != c.Epoch { // the record has changed
+	// The record has changed or the task has ended meanwhile, so the permission to accept changes no longer applies.
+	if t.retired || !t.config.Serves() || t.config.Epoch != c.Epoch || t.adopted != c.Epoch {
 		return nil
 	}
 	return t.open(c, r)

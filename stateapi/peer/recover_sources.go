@@ -130,7 +130,7 @@ func (r *recovery) ask(ctx context.Context, p replica.Peer, h head) (head, error
 // reportDamage asks the sources of the missing shards to verify their replicas, and reports the damaged replicas to Nimbus. Nimbus can then
 // give the state back to the former primary, which may still have all of it.
 func (r *recovery) reportDamage(ctx context.Context) {
-	// The errors are ignored, because Nimbus detects unreachable hosts itself.
+	// The errors of hosts that fail the check request are ignored, because Nimbus detects unreachable hosts itself.
 	offers, _ := r.sealSources(ctx, kindCheck, func(replica.Peer, int) bool { return true })
 	unsound := map[int][]replica.Peer{}
 	for shard := range offers {
@@ -243,7 +243,7 @@ func (r *recovery) blocks(ctx context.Context, shard int, w replica.RecoveryPath
 	blocks, errs := make([][]byte, len(w.Holders)), make([]error, len(w.Holders))
 	untried := make(chan int, len(w.Holders))
 	for i := range w.Holders {
-		i = (i + shard + int(row)) % len(w.Holders) // spreads the load evenly over the hosts
+		i = (i + shard + int(row)) % len(w.Holders) // Each shard and row begins at another piece, to spread the load over the hosts.
 		if w.Holders[i] != "" {
 			untried <- i
 		}

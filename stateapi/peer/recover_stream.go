@@ -129,7 +129,8 @@ func (in *incomingShard) images(piece []byte) error {
 		}
 		piece = piece[8+n:]
 	}
-	// The bytes are copied only if they differ from rest, or a long image would be copied once for each of its chunks.
+	// The incomplete image is copied into in.rest only if it is not there already. A long image would otherwise be copied once for each of
+	// its chunks.
 	if len(piece) != len(in.rest) {
 		in.rest = slices.Clone(piece)
 	}

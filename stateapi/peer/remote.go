@@ -33,14 +33,14 @@ type remote struct {
 	tls  *TLS
 	addr func(context.Context, replica.Peer) (string, error)
 
-	buffers  *sync.Pool    // shared by the bulk connections to all peers
+	buffers  *sync.Pool    // the buffers for received chunks, shared by the bulk links to all peers
 	installs chan struct{} // a semaphore with one entry for each full snapshot being sent
 
 	contact contactLog
 
-	mu      sync.Mutex // guards all below
-	control *link      // carries changes and syncs
-	bulk    *link      // carries snapshots, so that they do not delay commits
+	mu      sync.Mutex // guards the fields below
+	control *link      // the link that carries changes and syncs
+	bulk    *link      // the link that carries snapshots, so that they do not delay commits
 	newest  int64      // the current generation, by which the peer tells these connections from abandoned ones
 }
 

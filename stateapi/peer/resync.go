@@ -30,11 +30,11 @@ import (
 type install struct {
 	cancel  context.CancelFunc
 	waits   bool           // the transfer is waiting for its turn, so no changes need to be queued yet
-	stripe  replica.Stripe // the stripe of the snapshot, if that is coded
-	pending []byte         // the shard's part of the Prepare that is pending at the snapshot; sent with it
+	stripe  replica.Stripe // the stripe of the snapshot, if the snapshot is erasure-coded
+	pending []byte         // the shard's part of the Prepare that is pending at the snapshot, sent with the snapshot
 	queue   []queued       // the changes since the snapshot began that are still to be sent
 	bytes   int            // the size of the parts in queue
-	memory  int            // the value of bytes above which further parts go into file
+	memory  int            // how many bytes of parts may queue in memory before further parts go into the file
 	file    backlogFile
 	fault   error // why a change could not be queued, which ends the transfer
 
@@ -47,7 +47,7 @@ type queued struct {
 	record   replica.Change
 	previous uint64
 	part     []byte
-	// offset and stored locate a part that is in the backlogFile.
+	// offset and stored are the position and the length of the change's part in the backlogFile, if the part was moved there.
 	offset int64
 	stored int
 }

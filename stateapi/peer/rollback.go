@@ -138,7 +138,8 @@ func (p *Peers) checkAfterRollback(ctx context.Context, held replica.Claim, w re
 			return false, errAuditRace
 		}
 		k.markChecked(w.Def.Name)
-		return false, errAuditRace // The audit is repeated, and then reports the data as a conflict.
+		// The error makes the audit run again, which then reports this machine's data as a conflicting history.
+		return false, errAuditRace
 	}
 	k.markChecked(w.Def.Name)
 	return true, nil

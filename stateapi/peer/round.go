@@ -136,7 +136,9 @@ func (r *round) stage(ctx context.Context) error {
 	whole := false
 	defer func() {
 		for _, x := range streams {
-			if !whole { // a last frame without a shard makes the host drop what it received, as does a broken connection
+			// A last frame without a shard makes the host drop the incomplete piece. If sending that frame fails, the broken connection has
+			// the same effect.
+			if !whole {
 				_ = x.more(head{Kind: kindStage, Last: true})
 			}
 			x.end()

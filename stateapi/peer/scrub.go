@@ -61,7 +61,7 @@ func (k *ReplicaHost) scrub(ctx context.Context, task stateapi.Definition, shard
 	k.filesMu.RLock()
 	defer func() {
 		k.filesMu.RUnlock()
-		k.wakeCompactor() // to remove the files that could not be removed meanwhile
+		k.wakeCompactor() // Obsolete files could not be removed while the replica was read, so remove them now.
 	}()
 	w := shardView{task: task, shard: shard}
 	k.mu.Lock()

@@ -93,7 +93,7 @@ func (t *task) sync(ctx context.Context, primary *replica.Primary, p replica.Pee
 			case replica.Refused:
 				t.newer = max(t.newer, answer.Items[i].Epoch)
 				primary.Answered(p, y.Shard, y.Epoch, 0, replica.Refused)
-			case replica.Behind: // a sync never gets this verdict; only the reads of a load do
+			case replica.Behind: // A sync is never answered with Behind; only the reads of a load are.
 			case replica.Gap:
 				primary.Compared(p, y.Shard)
 				// No replica is replaced until the state is on this disk, and is known not to be older than the replicas.
@@ -163,7 +163,7 @@ func (t *task) answered(ctx context.Context, primary *replica.Primary, p replica
 	switch {
 	case ctx.Err() != nil:
 		return
-	case t.primary != primary: // the answer belongs to an earlier opening of the state
+	case t.primary != primary: // The state has been closed or reopened since the request, so the answer is ignored.
 	case err == nil:
 		take()
 	default:

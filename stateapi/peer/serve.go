@@ -41,7 +41,8 @@ func (k *ReplicaHost) Serve(ctx context.Context, l net.Listener, key []byte) err
 	slots := make(chan struct{}, maxConns)
 	mismatches := rate.Sometimes{Interval: time.Minute}
 	accept.Serve(ctx, l, maxConns, func(raw net.Conn, known func()) {
-		_ = raw.SetDeadline(time.Now().Add(greetTimeout)) // if the connection is closed, Greet reports it
+		// Setting the deadline fails only on a closed connection, which the handshake (Greet) then reports.
+		_ = raw.SetDeadline(time.Now().Add(greetTimeout))
 		c, err := k.TLS.Greet(raw, key, false)
 		if errors.Is(err, ErrTLSMismatch) {
 			mismatches.Do(func() {
@@ -84,7 +85,7 @@ type serverConn struct {
 type incoming struct {
 	file  *os.File
 	bytes int64
-	fault error // why it cannot be stored; the remaining chunks are then dropped
+	fault error // why the snapshot or piece cannot be stored; its remaining chunks are then dropped
 }
 
 // serveConn serves an authenticated peer. The handshake's deadline applies until the peer's hello has arrived.
@@ -113,7 +114,7 @@ func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 		if err != nil {
 			return err
 		}
-		if h.hasFile() && !h.Last { // handled in this goroutine, so that the chunks of a file stay in order
+		if h.hasFile() && !h.Last { // The reading goroutine writes a file's chunks itself, so that they stay in order.
 			if err := v.receiveChunk(h.ID, body); err != nil {
 				return err
 			}
@@ -140,7 +141,7 @@ func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 type session struct {
 	generation int64
 	conn       net.Conn
-	done       chan struct{} // closed when none of its requests is in progress any more
+	done       chan struct{} // closed when none of the connection's requests is in progress any more
 }
 
 // enter registers a peer's connection, and returns the function that unregisters it. It closes the peer's connections of older generations
@@ -190,7 +191,7 @@ func (v *serverConn) answer(ctx context.Context, h head, body []byte, taken *inc
 	var items []item
 	var block []byte
 	var err error
-	h.Base = "" // a peer must not choose file names
+	h.Base = "" // The file name in the request is cleared, because a peer must not choose which file the host uses.
 	h.Load = ""
 	if local := v.host.local; local != nil {
 		local.activity.Add(1)

@@ -31,7 +31,7 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 	defer func() {
 		k.fetches.Add(-1)
 		k.filesMu.RUnlock()
-		k.wakeCompactor() // to remove the files that could not be removed meanwhile
+		k.wakeCompactor() // Obsolete files could not be removed while the replicas were read, so remove them now.
 	}()
 	items, held, err := k.seal(ctx, h)
 	if err != nil {
@@ -40,7 +40,8 @@ func (v *serverConn) fetch(ctx context.Context, h head) error {
 	for i := range items {
 		items[i].Replica = held[i].Replica
 		items[i].Bytes = held[i].BaseBytes + held[i].tailBytes()
-		// The replica's tail is useless unless the new primary has decoded the stripe that precedes it, or gets a full snapshot with it.
+		// A replica's tail is usable only on top of its own snapshot. The replica is therefore reported as incomplete unless its snapshot
+		// is what the new primary expects: the stripe that the primary has decoded, or else a full snapshot.
 		if held[i].Stripe != h.Items[i].Stripe {
 			items[i].Replica.Complete = false
 		}
@@ -120,7 +121,7 @@ func (v *serverConn) sendBase(ctx context.Context, h head, s hostedShard) error 
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // only read from
+	defer func() { _ = f.Close() }() // The file was only read, so an error in closing it loses nothing.
 	return v.sendImages(ctx, h, f, s.BaseBytes)
 }
 

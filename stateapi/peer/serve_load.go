@@ -97,7 +97,7 @@ func (k *ReplicaHost) lockFiles() (unlock func()) {
 
 // replicaView is the base and the tail of a replica at one moment. It stays valid while the host merges the replica and removes its files.
 type replicaView struct {
-	base      *os.File // nil if the replica has no base
+	base      *os.File // the open base file, or nil if the replica has no base
 	baseBytes int64
 	tail      [][]byte
 }
@@ -105,7 +105,7 @@ type replicaView struct {
 // openView opens the base and the tail of the replica that a load asks for, unless the verdict is other than Taken. It reads the tail into
 // memory, because holding filesMu for a whole transfer would let obsolete files fill the disk.
 func (k *ReplicaHost) openView(h head) (view replicaView, _ replica.Verdict, _ error) {
-	defer k.wakeCompactor() // to remove the files that could not be removed meanwhile
+	defer k.wakeCompactor() // Obsolete files cannot be removed while the replica is read, so remove them afterwards.
 	defer k.lockFiles()()
 	s, verdict := k.readable(h, h.Items[0])
 	if verdict != replica.Taken {
@@ -150,7 +150,7 @@ func (v *serverConn) sendShard(ctx context.Context, h head) error {
 // sendView sends the images and then the tail of a replicaView, and closes its base file.
 func (v *serverConn) sendView(ctx context.Context, id uint64, shard int, view replicaView) error {
 	if view.base != nil {
-		defer func() { _ = view.base.Close() }() // only read from
+		defer func() { _ = view.base.Close() }() // The file was only read, so an error in closing it loses nothing.
 		if err := v.sendImages(ctx, head{ID: id, Items: []item{{Shard: shard, What: whatImages}}}, view.base, view.baseBytes); err != nil {
 			return err
 		}

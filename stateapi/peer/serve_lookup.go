@@ -52,7 +52,7 @@ func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ err
 		if err != nil {
 			return nil, nil, err
 		}
-		defer func() { _ = base.Close() }() // only read from
+		defer func() { _ = base.Close() }() // The file was only read, so an error in closing it loses nothing.
 		r.base = base
 	}
 	r.readAhead(keys)
@@ -64,14 +64,15 @@ func (v *serverConn) lookUp(h head, keys []byte) (_ []item, answer []byte, _ err
 type replicaReader struct {
 	host  *ReplicaHost
 	held  hostedShard
-	base  *os.File // nil if the replica has no base
+	base  *os.File // the open base file, or nil if the replica has no base
 	index *replicaIndex
 }
 
 // readAhead asks the disk to prefetch the segments of a look-up's later keys while the first key is searched.
 func (r replicaReader) readAhead(keys []byte) {
 	count := 0
-	_ = stateapi.Operations(keys, func(_ byte, key, _ []byte) error { // a malformed request is reported by replicaReader.answer
+	// The error is ignored, because replicaReader.answer reports a malformed request when it reads the same keys.
+	_ = stateapi.Operations(keys, func(_ byte, key, _ []byte) error {
 		count++
 		if count == 1 || count > maxKeysAhead {
 			return nil
@@ -106,7 +107,8 @@ func (r replicaReader) answer(keys []byte) ([]byte, error) {
 func (r replicaReader) find(key []byte) (shard.Value, error) {
 	hash := segment.Hash(key)
 	if newest, changed := r.index.newest[shortHash(hash)]; changed {
-		// The index names the newest part with the key's short hash. Older parts are searched only if that hash was another key's.
+		// The index names the newest part of the tail that has a key with the same short hash. Older parts are searched only if that part
+		// has a different key with this hash.
 		for i := int(newest); i >= r.index.cleared; i-- {
 			v, found, err := r.findInPart(r.held.Tail[i], key)
 			if found || err != nil {

@@ -99,13 +99,13 @@ func socketOf(c net.Conn) syscall.RawConn {
 	if !ok {
 		return nil
 	}
-	socket, _ := tcp.SyscallConn() // nil after an error
+	socket, _ := tcp.SyscallConn() // The error is ignored, because the socket is then nil and the transfer is not paced.
 	return socket
 }
 
 // freeRunResult holds the measurements of a period in which a transfer ran without a rate limit.
 type freeRunResult struct {
-	rate       float64 // in bytes a second
+	rate       float64 // the transfer's measured speed, in bytes a second
 	sending    float64 // the fraction of the time in which only the network has limited the transfer
 	hadLookUps bool
 }
@@ -116,7 +116,7 @@ func (r freeRunResult) limit(previous float64) uint64 {
 	if !r.hadLookUps || r.sending < saturated {
 		return 0
 	}
-	// The higher of the last two rates counts, because lost packets can make one measurement far too low.
+	// The limit is based on the higher of the last two measured rates, because lost packets can make one measurement far too low.
 	return uint64(pacedPart * max(r.rate, previous))
 }
 

@@ -33,14 +33,14 @@ type task struct {
 	// report had no effect. Only run uses it.
 	firstDataEpoch uint64
 
-	mu         sync.Mutex         // guards all below; taken before peers.mu, never after
+	mu         sync.Mutex         // guards the fields below; taken before peers.mu, never after
 	asked      bool               // a client wants the state here, so Nimbus is asked to create it if necessary
 	retired    bool               // another task has replaced this task, or nobody needs it
 	config     replica.Config     // the newest configuration seen; Epoch is 0 if there is none
-	record     *replica.SetRecord // the record that contains config; it is sent to the replica hosts
+	record     *replica.SetRecord // the replica-set record that contains config; it is sent to the replica hosts
 	changed    chan struct{}      // closed and replaced whenever a waiter may be able to continue
 	fault      error              // why the last step failed, or nil; waiting clients are told
-	primary    *replica.Primary   // nil unless the state is open here
+	primary    *replica.Primary   // the replication status of the state; nil unless the state is open here
 	start      replica.Start      // when the state was last opened here, and its newest change then; see Progress
 	adopted    uint64             // the epoch for which a recovery has brought the state into memory
 	saving     *saving            // the write of the recovered state to disk
@@ -49,11 +49,11 @@ type task struct {
 	checking   bool               // the sources are verifying their replicas after a failed recovery
 	newer      uint64             // the highest epoch that a replica has named when refusing this machine
 	hasData    bool               // a change of the open state is on this machine's disk
-	wasOpen    bool               // the state has been open in this process, so it is no longer fresh from a recovery
+	wasOpen    bool               // the state has been open in this process, so it is not fresh from a recovery
 	outdatedIn uint64             // the epoch in which a replica had a change that this machine lacks
 
 	writing  bool                  // the change in progress is not on this machine's disk yet, so it must not be sent
-	early    bool                  // the change that is being written may be sent already
+	early    bool                  // the change may be sent while it is still being written; see Peers.Appended
 	parts    [][]byte              // the batch of the change in progress, by shard
 	prepared [][]byte              // the batch that is prepared on this machine's disk, by shard
 	busy     map[replica.Peer]bool // the hosts with a change or a sync in flight
@@ -79,7 +79,7 @@ type changeNote struct {
 type progressMark struct {
 	Number uint64             // the number of the newest change
 	Epoch  uint64             // the epoch in which the mark was made
-	At     []replica.Position // by shard
+	At     []replica.Position // the position of each shard at the mark
 }
 
 // configure applies a record, unless the task already has the same record or a newer record. It returns false if the task is retired.
@@ -96,7 +96,8 @@ func (t *task) configure(w replica.SetRecord) bool {
 	// A newer record in the same epoch comes from Nimbus up to gust 0.3.0, which marks a recovery as Opened without a new epoch. A Primary
 	// takes new replica hosts only with a new epoch, so the state must then be opened again.
 	sameEpoch := c.Epoch == t.config.Epoch
-	keepsServing := t.config.Serves() && c.Serves() && c.Epoch == t.config.Epoch+1 // Nimbus has dropped a lost source
+	// The next epoch lets a recovering primary go on committing, as when Nimbus has dropped a lost source.
+	keepsServing := t.config.Serves() && c.Serves() && c.Epoch == t.config.Epoch+1
 	t.config = c
 	t.record = &w
 	if t.loading != nil {
@@ -106,7 +107,7 @@ func (t *task) configure(w replica.SetRecord) bool {
 		t.adopted = c.Epoch
 	}
 	// A fenced primary has to open the state again. So does a primary that gets a record which is not Opened, because Nimbus then regards
-	// the sources as the state.
+	// the sources' replicas, not this machine's data, as the authoritative state.
 	reopens := sameEpoch
 	if !c.Opened && !keepsServing {
 		reopens = true
@@ -278,16 +279,16 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 // holds mu.
 func (t *task) hasUnreportedData() bool {
 	c := t.config
-	// In its first epoch, a state that is missing from the disk is taken for a new one. A state with learners leaves that epoch when they
-	// are reported, but a state without learners needs a report of its data.
+	// If a state is missing from the disk in its first epoch, the primary takes it for a new state and begins empty. A state with learners
+	// leaves that epoch when its learners are reported to Nimbus. A state without learners leaves it only by reporting that it has data.
 	staysNew := c.Epoch == c.Begun && !slices.ContainsFunc(c.Learners, func(p []replica.Peer) bool { return len(p) > 0 })
 	countsAsEmpty := staysNew || c.Unwritten
 	return t.hasData && countsAsEmpty
 }
 
-// reportFirstData reports to Nimbus that a new state has data, which clears Config.Unwritten. Nimbus up to gust 0.3.0 ignores the report,
-// but drops Unwritten from any record that it writes. Commits wait until Unwritten is cleared, so every second report of an epoch asks for
-// a new epoch instead.
+// reportFirstData reports to Nimbus that a new state has data, which clears Config.Unwritten. Commits wait until that flag is cleared. A
+// Nimbus up to gust 0.3.0 ignores the report, but drops the flag from any record that it writes. If a report has had no effect, the next
+// call therefore asks for a new epoch instead, which makes that Nimbus write the record.
 func (t *task) reportFirstData(ctx context.Context, c replica.Config) <-chan time.Time {
 	t.reportedAt = time.Now()
 	if c.Unwritten && t.firstDataEpoch == c.Epoch {

@@ -30,7 +30,7 @@ const (
 // zero before and after the catch-up.
 type catchUpProgress struct {
 	pass       int       // the number of the current pass over the queued changes, counted from 1
-	sent       int       // the changes that the learner has taken in this pass; every two allow one new change
+	sent       int       // the changes that the learner has taken in this pass; the client may add one for every two
 	exempt     int       // the queued changes that the throttle ignores, because they were made while the learner did not answer
 	lastAnswer time.Time // when the learner last answered; changes do not wait long for a silent learner
 	// roundTrip is how long the learner's last sync took. A distant learner gets that much more time to answer.
@@ -58,7 +58,8 @@ func (p catchUpProgress) timeout() time.Duration {
 // holdsUntil returns the time until which another change must wait unless the learner answers, given the number of changes that are queued
 // for the next pass. It is zero if the change need not wait.
 func (p catchUpProgress) holdsUntil(queued int) time.Time {
-	// Most learners need only one pass, and so delay no change.
+	// Changes do not wait in a learner's first pass while nothing is queued for another pass. Most learners need only that pass, and so
+	// delay no change.
 	mayEndInFirstPass := p.pass == 1 && queued == 0
 	if p.pass == 0 || mayEndInFirstPass || queued-p.exempt < p.sent/2 {
 		return time.Time{}
@@ -67,7 +68,7 @@ func (p catchUpProgress) holdsUntil(queued int) time.Time {
 }
 
 // taken returns the progress after the learner has taken another queued change. If the learner had timed out, the changes that were queued
-// meanwhile are not held against the client.
+// meanwhile become exempt, so that they do not delay the client's next changes.
 func (p catchUpProgress) taken(queued int, now time.Time) catchUpProgress {
 	if now.Sub(p.lastAnswer) >= p.timeout() {
 		p.exempt = queued
