@@ -62,8 +62,9 @@ func (c Claim) history() History {
 	return upTo(c.Stamp)
 }
 
-// Accounts reports whether a claim is settled, because the record covers the claimed data or lists it as discarded. A replica in another
-// site also counts as settled if the state has yet to begin, is about to fetch a replica, or was filled from this replica.
+// Accounts reports whether a claim is settled, because the record covers the claimed data or lists it as discarded. A claim for a replica
+// in another site is also settled in three cases: the state has yet to begin, it is about to be filled from another site, or it was filled
+// from the claimed replica.
 func (w SetRecord) Accounts(c Claim) bool {
 	return w.Classify(c.Stamp) != Unaccounted || c.Site != "" && (!w.Exists() || w.Fetch != "" || w.Fetched == c.Stamp)
 }
@@ -73,9 +74,10 @@ func (w SetRecord) Rivals(claims []Claim) []Claim {
 	return slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return !c.HasData() || w.Accounts(c) })
 }
 
-// rebuilt replaces a missing or outdated record with the newest claimed record that accounts for all claimed data in this site. If there is
-// no record and all data predates history IDs, it makes a record for the only claiming primary, provided that no replica is ahead of that
-// primary. Otherwise it returns w unchanged, and the claims stay a conflict.
+// rebuilt replaces a missing or outdated record with the newest claimed record that accounts for all claimed data in this site. Data that
+// predates history IDs comes without a record. If the state has only that kind of data and no record, rebuilt makes a record for the
+// claiming primary, which must be the only one and must not be behind any replica. In all other cases it returns w unchanged, and the
+// claims stay a conflict.
 func (w SetRecord) rebuilt(v View) SetRecord {
 	rivals := slices.DeleteFunc(w.Rivals(v.Claims), func(c Claim) bool { return c.Site != "" })
 	if !w.Exists() && len(rivals) == 0 {
@@ -142,7 +144,8 @@ func (w SetRecord) replacedBy(base SetRecord, v View) SetRecord {
 	next.Config = base.Config.sized(int(base.Def.Shards))
 	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
 	next.Config.Heir = MigrationTarget{}
-	next.Config.Unwritten = false // Unwritten is cleared, because the claimed record may predate the state's first data.
+	// The rebuilt state must not count as never written (Unwritten), because the claimed record may predate the state's first data.
+	next.Config.Unwritten = false
 	return next.labelled(base, v)
 }
 

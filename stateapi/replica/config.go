@@ -187,8 +187,8 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
 	}
-	// Within one epoch, supervisors notice only a change of Opened, so any other change needs a new epoch. The first epoch ends too, so
-	// that a primary that later lacks the state reports its loss instead of beginning empty.
+	// Within one epoch, supervisors notice only a change of Opened, so any other change of the configuration needs a new epoch. The state's
+	// first epoch is ended too, because in that epoch a primary that lacks the state begins empty instead of reporting a loss.
 	if c.Doubted || c.Unwritten || c.Epoch == c.Begun || c.Serves() {
 		c.Epoch++
 	}

@@ -32,11 +32,11 @@ func (w SetRecord) Decide(v View, reports []Report) SetRecord {
 func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 	for _, r := range reports {
 		if r.Wanted && v.Home == "" {
-			v.Home = r.From // the task has no known assignment, so only the sender can be meant
+			v.Home = r.From // The task has no known assignment, so the supervisor that asks for the state is taken to run it.
 		}
 	}
 	if v.Home == "" && (Site{Live: v.Live}).alive(w.Config.Next) {
-		v.Home = w.Config.Next // Finish a move that has begun, although no report asks for it any more.
+		v.Home = w.Config.Next // Finish a change of primary that has begun, although no report asks for it any more.
 	}
 	if w.site(v).isLegacy(w.Config.Owner) {
 		w.Config = w.Config.written()
@@ -77,7 +77,7 @@ func (w SetRecord) advanced(v View, reports []Report) SetRecord {
 func (w SetRecord) site(v View) Site {
 	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Data: w.Data, Live: v.Live}
 	if w.Config.needsRecoveryAt(v.Home) {
-		s.Copies = max(s.Copies, 1) // the state needs a replica to reach the task's supervisor
+		s.Copies = max(s.Copies, 1) // Even a state without replicas needs one, through which it follows its task.
 	}
 	return s
 }
@@ -97,7 +97,9 @@ func (w SetRecord) applyReport(v View, r Report) SetRecord {
 	next, ok := c, false
 	switch {
 	case r.Gone && r.Epoch == c.Epoch && r.From != c.Owner && v.Fetch != "" && v.Home != "" && len(w.Missing) > 0:
-		return w.withNewHistory(w.site(v), v, v.Home) // an operator gives up the lost supervisors, but not the replica in the standby site
+		// An operator has given up the lost supervisors. The state begins a new history, and is filled from the replica in the standby
+		// site.
+		return w.withNewHistory(w.site(v), v, v.Home)
 	case r.Gone:
 		if w.Fetched != (Stamp{}) {
 			w = w.discarding(upTo(w.Fetched))
@@ -132,7 +134,8 @@ func (w SetRecord) applyPrimaryReport(v View, r Report) SetRecord {
 	ok := false
 	switch {
 	case (r.Came != "" || r.Fetched != nil) && c.Opened:
-		// The other site deletes its copies once the keys' arrival is recorded, so that waits for the replicas in this site.
+		// The other site deletes its copies of the state once the record says that the keys have arrived here. The arrival is therefore
+		// recorded only when this site has built its own replicas.
 		if r.bringsKeys() && c.awaitsReplicas(w.Copies) {
 			return w
 		}
@@ -205,9 +208,9 @@ func (w SetRecord) WithLeft(site string, v View) SetRecord {
 }
 
 // move makes the supervisor to which the task is assigned the primary, if the state can be recovered there. Otherwise the record stays as
-// it is and the task waits, with one exception: a state that was configured without replicas, has lost its primary and has no other data
-// begins empty. A dataflow's state never does, because the job would take the loss of all its states for a first start and repeat its
-// output.
+// it is and the task waits. The exception is a state that was configured without replicas: it begins empty if its primary is lost and no
+// other data exists. A dataflow's state never begins empty, because the job would take the loss of all its states for a first start and
+// repeat its output.
 func (w SetRecord) move(s Site, v View) SetRecord {
 	next, ok := w.Config.Succeed(s, v.Home)
 	if !ok && w.Copies == 0 && !w.Config.HasOtherData() && !s.alive(w.Config.Owner) && !v.disputed && !v.StandIn && w.Def.Encoder != stateapi.DataflowEncoder {
@@ -224,7 +227,9 @@ func (w SetRecord) move(s Site, v View) SetRecord {
 func (w SetRecord) missing(s Site, home Peer) []Peer {
 	c := w.Config
 	isAtHome := home == "" || home == c.Owner
-	isAvailable := isAtHome || s.alive(c.Owner) // The state is where the task is, or gets there once its replicas are made.
+	// The state is available if its primary is the task's supervisor. It is also available on another live primary, from which it reaches
+	// the task once its replicas are made.
+	isAvailable := isAtHome || s.alive(c.Owner)
 	if c.Opened && !c.Lost && isAvailable {
 		return nil
 	}

@@ -108,8 +108,8 @@ func (c Config) forOpenedPrimary(s Site) Config {
 	return c.withoutReplacedData(s)
 }
 
-// Dispensable returns the replica hosts that the primary should now ask Nimbus to drop, because they hold up its work. It returns no host
-// as long as none does, so that the replicas of an idle state stay eligible.
+// Dispensable returns the replica hosts that the primary should now ask Nimbus to drop, because they hold up its work. A failed host that
+// holds nothing up is not returned, so that the replicas of an idle state stay eligible for a recovery.
 func (c Config) Dispensable(o *Primary) []Peer {
 	if c.Eligible == nil && len(c.Full) == 0 {
 		return nil
@@ -125,9 +125,9 @@ func (c Config) Dispensable(o *Primary) []Peer {
 	return slices.Compact(hosts)
 }
 
-// goesOnWithout applies the primary's request to commit without some hosts, whose replicas become stale. Nimbus agrees for an eligible host
-// that is still dead or blocking, and for a full host that is being replaced. A primary that commits during its recovery loses all failed
-// sources at once. goesOnWithout returns false if Nimbus agrees for no host.
+// goesOnWithout applies the primary's request to commit without some hosts, whose replicas become stale. Nimbus agrees to drop an eligible
+// host that is still dead or blocking, and a full host that is being replaced. If the primary commits during its recovery, all its failed
+// sources are dropped together. goesOnWithout returns false if Nimbus drops no host.
 func (c Config) goesOnWithout(s Site, hosts []Peer) (Config, bool) {
 	if c.Serves() && c.Eligible != nil {
 		return c.withWorkingSources(s)

@@ -32,7 +32,7 @@ func ParseRedundancy(replicas int, code string) (Redundancy, error) {
 		return whole, nil
 	}
 	left, right, _ := strings.Cut(code, "-of-")
-	k, _ := strconv.Atoi(left) // a failed parse gives a value that is out of range
+	k, _ := strconv.Atoi(left) // Parse errors are ignored, because the range check below refuses the resulting k or n.
 	n, _ := strconv.Atoi(right)
 	switch {
 	case k < 2 || k >= n || n > maxCode:

@@ -56,8 +56,8 @@ func (s Site) isLegacy(p Peer) bool {
 }
 
 // fullUnderLegacyPrimary returns the replica hosts with full disks, or nil if too few other hosts have room for their replicas. A primary
-// of an old release (Candidate.Legacy) withholds snapshots while a change is stalled, so a full host would block its own successor. The
-// caller therefore drops the full hosts before they are replaced, which CheckSafety reports.
+// of an old release (Candidate.Legacy) sends no snapshots while a change is stalled, so a full host would keep its own successor from being
+// built. The caller therefore drops the full hosts before they are replaced. CheckSafety reports that as the loss of a copy.
 func (c Config) fullUnderLegacyPrimary(s Site) []Peer {
 	others := 0
 	for _, host := range s.Live {
@@ -108,9 +108,10 @@ func (c Config) withoutReplaced(s Site, hosts []Peer) []Peer {
 // countExcept counts the hosts other than primary, because a replica on the primary's own machine adds no safety.
 func countExcept(primary Peer, hosts []Peer) int { return len(without(slices.Clone(hosts), primary)) }
 
-// withExtraSuccessors adds hosts to the result of Place (placed) for each shard that has a host with a full disk, so that the full host can
-// leave during a move of the primary or a change of the erasure code, which it would block. More hosts are needed at those times, because a
-// replica on the old or new primary does not count, and a recovery needs as many replicas as the old code requires.
+// withExtraSuccessors chooses additional replica hosts for each shard that has a host with a full disk, and adds them to placed, the result
+// of Place. A full host blocks a move of the primary or a change of the erasure code, and can leave only when enough other hosts have the
+// shard. That takes more hosts than usual: a replica on the old or the new primary does not count, and a recovery still needs as many
+// replicas as the old code requires.
 func (c Config) withExtraSuccessors(s Site, placed, kept [][]Peer) [][]Peer {
 	if len(c.fullHosts(s)) == 0 {
 		return placed

@@ -23,8 +23,8 @@ func (o *Primary) awaitsSuccessor(shard int) bool {
 
 // unblock keeps a host with a full disk from blocking its own replacement. It runs at the beginning of an epoch, and does nothing unless a
 // replica host is full. If the shard has a full host, the replicas that wait for a round of erasure coding get a full snapshot instead.
-// Commits stop waiting for any learner, since the learner may need a snapshot that a stalled change delays. That is safe, because Nimbus
-// ignores the reports of earlier epochs.
+// Commits also stop waiting for learners, because a learner may need a snapshot that a stalled change delays. A learner that was reported
+// as in sync cannot be promoted by mistake, because Nimbus ignores the reports of earlier epochs.
 func (o *Primary) unblock(shard int) {
 	if len(o.full) == 0 {
 		return
@@ -37,9 +37,9 @@ func (o *Primary) unblock(shard int) {
 	}
 }
 
-// Verdict returns the verdict that the primary acts on when a replica with a snapshot from the given stripe has answered a Sync with v.
-// That is v, except for a learner whose piece is unusable while a full host prevents new stripes: its Taken becomes Gap, so that it gets a
-// full snapshot.
+// Verdict returns the verdict that the primary acts on when a replica has answered a Sync with v. stripe is the stripe of the replica's
+// snapshot. The result is normally v. The exception is a learner whose piece is unusable while a full host prevents new stripes: its Taken
+// becomes Gap, so that it gets a full snapshot.
 func (o *Primary) Verdict(from Peer, shard int, v Verdict, stripe Stripe) Verdict {
 	s := &o.shards[shard]
 	m := s.member(from)

@@ -34,8 +34,8 @@ type History struct {
 	// Terms lists the terms of Nimbus in which the record changed, oldest first. They tell the record's ancestors from records with the
 	// same epochs that were lost when the cluster state was restored from a backup.
 	Terms []Term `json:"terms,omitempty"`
-	// Unlabelled says which data of older releases, which has no history ID, belongs to this history: the data whose Stamp.Step is at most
-	// this value. It is 0 if no data without an ID does.
+	// Unlabelled says which data without a history ID, as older releases wrote it, belongs to this history: the data whose Stamp.Step is at
+	// most this value. It is 0 if the history has no data without an ID.
 	Unlabelled uint64 `json:"unlabelled,omitempty"`
 }
 
@@ -177,7 +177,7 @@ func (w SetRecord) labelled(old SetRecord, v View) SetRecord {
 		return w
 	}
 	if c.History.ID == 0 && c.Opened && c.Epoch == old.Config.Epoch {
-		c.Epoch++ // supervisors notice the new history ID only in a new version of the record
+		c.Epoch++ // Raise the epoch, because supervisors notice the new history ID only in a new version of the record.
 	}
 	step := c.Stamp().Step
 	if step == old.Config.Stamp().Step {

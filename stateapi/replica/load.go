@@ -16,7 +16,7 @@ func (w SetRecord) Loaded(v View, load string, def stateapi.Definition, primary 
 	next := SetRecord{Def: def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Regional: w.Regional}
 	next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), primary)
 	next.Config.Load = load
-	// The first epoch is skipped, because in it a primary that lacks the state would begin empty instead of reporting a loss.
+	// An imported state skips its first epoch, in which a primary that lacks the state would begin empty instead of reporting a loss.
 	next.Config.Epoch++
 	next = next.labelled(SetRecord{}, v)
 	if !discard {

@@ -15,10 +15,10 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// afterLoss applies the primary's report that its disk lacks the state. A recovery begins if the replicas suffice. If they do not, the
-// state is marked Lost in two cases: another supervisor has stale data or a complete replica of some shard, or it is a dataflow's state
-// that has had data and will not be fetched from another site. Otherwise the state begins anew. The record stays unchanged while a
-// supervisor claims a history that the record does not account for.
+// afterLoss applies the primary's report that its disk lacks the state. A recovery begins if the replicas suffice. Otherwise the state is
+// marked Lost if another supervisor has stale data or a complete replica of some shard. A dataflow's state that has had data is marked Lost
+// too, unless it will be fetched from another site. Any other state begins anew, but not while a supervisor claims a history that the
+// record does not account for.
 func (w SetRecord) afterLoss(v View) SetRecord {
 	c := w.Config
 	s := w.site(v)
@@ -32,8 +32,8 @@ func (w SetRecord) afterLoss(v View) SetRecord {
 		w.Config = c.withLoss()
 	case !v.disputed: // No supervisor of this site has the state, or ever will.
 		w = w.withNewHistory(s, v, c.Owner)
-		// A migration stays failed, because another attempt would raise the epoch before the primary has opened the new state, which the
-		// primary would then report as lost again.
+		// A migration of the lost state is marked as failed, so that it is not tried again. Another attempt would raise the epoch before
+		// the primary has opened the new, empty state, and the primary would then report that state as lost too.
 		w.Config.Heir = c.Heir.failed("the source has lost the state")
 	}
 	return w

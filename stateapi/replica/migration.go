@@ -22,9 +22,9 @@ import "slices"
 // MigrationTarget describes the target of a migration and the progress of the attempt. The zero value means that there is no migration.
 type MigrationTarget struct {
 	Peer  Peer   `json:"peer"`
-	Since uint64 `json:"since"` // the epoch that named the target, which identifies the attempt
+	Since uint64 `json:"since"` // the epoch in which Nimbus named the target; it identifies the attempt
 	Stage Stage  `json:"stage"`
-	Why   string `json:"why,omitempty"` // the reason for Failed, as a phrase
+	Why   string `json:"why,omitempty"` // why the migration has failed, as a phrase
 }
 
 // Stage is the progress of a migration. Within one attempt it only rises.
@@ -36,7 +36,7 @@ const (
 	Following                  // the target has the snapshot on disk, and is a few changes behind
 	Yielding                   // the task is assigned to the target, and the source accepts no more changes
 	Complete                   // the target has the source's last change; this stage appears only in reports
-	Failed                     // the attempt is over
+	Failed                     // the migration attempt has failed, and the source stays the primary
 )
 
 // Active reports whether there is a target that may still become the primary.
@@ -120,7 +120,7 @@ func (c Config) promoteTarget() Config {
 // advanceMigration starts, advances or ends the migration according to Nimbus's view. A failed attempt stays in the record for as long as
 // its move is announced, so that it is not started again.
 func (c Config) advanceMigration(v View) Config {
-	if !c.Opened { // a recovery is in progress, which the new epoch of a migration would restart
+	if !c.Opened { // No migration begins during a recovery, because its new epoch would restart the recovery.
 		return c
 	}
 	h, s := c.Heir, Site{Live: v.Live}

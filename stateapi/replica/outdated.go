@@ -35,13 +35,15 @@ type Knowledge struct {
 	// Below is higher than the number of every change that the primary has. A replica that has reached it shows that the primary is
 	// outdated.
 	Below uint64 `json:"below"`
-	// Restarted is set until the primary begins a change. A replica with an undecided Write numbered Below then does not count as ahead,
-	// because an earlier process of the primary may have sent that Write before it was on the primary's disk.
+	// Restarted is set from the primary's start until it begins its first change. Meanwhile a replica does not count as ahead if its only
+	// extra change is an undecided Write with the number Below. An earlier process of the primary may have sent that Write before it was on
+	// the primary's disk.
 	Restarted bool `json:"restarted,omitempty"`
 }
 
-// IsAheadOf reports whether the replica has a change that may have been acknowledged, and that the primary of an epoch lacks according to
-// k. That primary's data is then outdated. It is false for a zero k, an incomplete replica, and an epoch that the replica refuses anyway.
+// IsAheadOf reports whether the replica has a possibly acknowledged change that its primary lacks, which shows that the primary's data is
+// outdated. k says which changes the primary has, and epoch is the primary's epoch. The result is false for a zero k, for an incomplete
+// replica, and for an epoch that the replica refuses anyway.
 func (c *Replica) IsAheadOf(epoch uint64, k Knowledge) bool {
 	if k.Below == 0 || epoch < c.Epoch || !c.Complete {
 		return false
@@ -116,8 +118,9 @@ func (c Config) withOutdated(s Site, p Peer) (Config, bool) {
 	return next, true
 }
 
-// HasLeftOut reports whether this record has gone on without a supervisor: it was the primary under an earlier record and no longer is, or
-// the earlier record relied on its data and this record does not. After a restore of the cluster state, that data may be the newer data.
+// HasLeftOut reports whether this record has gone on without supervisor p, compared with an earlier record. That is so if p has stopped
+// being the primary, or if only the earlier record relied on p's data. After a restore of the cluster state, p's data may then be newer
+// than the data that this record relies on.
 func (w SetRecord) HasLeftOut(p Peer, earlier SetRecord) bool {
 	if earlier.Config.Opened && earlier.Config.Owner == p {
 		return w.Config.Owner != p

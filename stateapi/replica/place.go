@@ -16,8 +16,8 @@ import (
 // Candidate is a supervisor that could host replicas.
 type Candidate struct {
 	Peer   Peer
-	Domain string // its failure domain, such as a rack; if empty, the supervisor is a domain of its own
-	Full   bool   // its disk is full or it is sick, so it serves its replicas but gets no further replicas
+	Domain string // the supervisor's failure domain, such as a rack; if empty, it is a domain of its own
+	Full   bool   // the supervisor is sick or its disk is full, so it keeps its replicas but gets no new ones
 	// Avoided is set if this state's replicas should move off the supervisor. Like a full host, the supervisor keeps its replicas until
 	// their successors are complete.
 	Avoided bool
@@ -59,9 +59,9 @@ func Place(task string, shards, replicas int, primary Peer, live []Candidate, ke
 	mean := shards * replicas / len(peers)
 	for i := range min(len(kept), shards) {
 		for _, p := range kept[i] {
-			// With one replica for each shard, a host with too many replicas gives some up here to hosts that joined later, which would
-			// otherwise not help in a recovery. With several replicas this might never converge, because a shard cannot move to a host that
-			// already has it, so leveling.level balances the hosts afterwards instead.
+			// A host normally keeps its replicas. If each shard has only one replica, a host with more than its share gives some up here,
+			// so that hosts which joined later also help in a recovery. With several replicas that might never converge, because a shard
+			// cannot move to a host that already has it. leveling.level then balances the hosts afterwards instead.
 			if slices.Contains(peers, p) && len(placed[i]) < replicas && (replicas > 1 || held[p] <= mean) {
 				placed[i] = append(placed[i], p)
 				held[p]++
@@ -94,9 +94,9 @@ type leveling struct {
 	mean    int // the mean number of replicas on a host, rounded down
 }
 
-// level balances the replicas among the hosts. kept lists each shard's present hosts and learners. level first repeats the moves to these
-// hosts, which are already in progress, and then looks for further moves. Each move goes from a host above the mean to a host at or below
-// the mean, so the process ends in whatever order the moves complete.
+// level balances the replicas among the hosts. kept lists each shard's present hosts and learners. level first chooses again the moves to
+// these hosts, because these moves are already in progress, and then looks for further moves. Each move goes from a host above the mean
+// number of replicas to a host at or below the mean, so the balancing ends whatever the order in which the moves complete.
 func (l leveling) level(task string, peers []Peer, kept [][]Peer) {
 	for i := range min(len(kept), len(l.placed)) {
 		for _, p := range kept[i] {

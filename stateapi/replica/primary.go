@@ -36,7 +36,7 @@ type Send struct {
 	To       Peer
 	Shard    int
 	Epoch    uint64
-	Record   Change // the change itself
+	Record   Change // the change of which a part is sent
 	Previous uint64 // the number of the shard's preceding change, by which the replica detects a gap
 }
 
@@ -66,7 +66,7 @@ type Primary struct {
 	full       []Peer // the replica hosts whose disks are full (Config.Full)
 
 	knows      Knowledge
-	unverified bool // the data may be older than the replicas, which have yet to be asked
+	unverified bool // the primary's data may be older than the replicas, which have yet to be asked
 }
 
 type primaryShard struct {
@@ -79,18 +79,18 @@ type primaryShard struct {
 // member is the primary's view of one replica or learner of a shard.
 type member struct {
 	peer    Peer
-	learner bool   // the record lists it in Learners
-	awaited bool   // commits wait for it; false only for a learner that was never in sync
-	synced  bool   // it is in sync in this epoch and on this connection, so it is sent changes
-	lacks   bool   // it needs a snapshot, and none has been approved for it yet (Release)
-	failed  bool   // a request to it has failed since it was last in sync
-	taken   uint64 // the number of the newest change that it has confirmed
+	learner bool   // the member is a learner (Config.Learners), not yet a replica
+	awaited bool   // commits wait for the member; false only for a learner that was never in sync
+	synced  bool   // the member is in sync in this epoch and on this connection, so it is sent changes
+	lacks   bool   // the member needs a snapshot, and Primary.Release has approved none yet
+	failed  bool   // a request to the member has failed since it was last in sync
+	taken   uint64 // the number of the newest change that the member has confirmed
 	// due is the number of the change that was in progress when the member came in sync. A learner is not reported to Nimbus until it has
 	// that change.
 	due uint64
 	memberSnapshot
 
-	compared bool // it has answered a Sync, and so is not ahead of the primary
+	compared bool // the member has answered a Sync, and so is not ahead of the primary
 }
 
 // NewPrimary returns the primary of a task whose shards are at the given positions. current is a change that may not be on all replicas
@@ -121,10 +121,11 @@ func (o *Primary) Configure(shard int, epoch uint64, replicas, joining, learners
 			if i := slices.IndexFunc(old, func(m *member) bool { return m.peer == name }); i >= 0 {
 				m = old[i]
 			}
-			// Commits keep waiting for a learner for which they already wait, because it may have been reported to Nimbus a moment ago.
+			// If commits already wait for a learner, they keep waiting in the new epoch, because the learner may have been reported to
+			// Nimbus as in sync a moment ago.
 			m.learner, m.awaited = learner, m.awaited || !learner
-			// The next Sync carries the new record, which a replica host must have before any change made under it. It also detects a
-			// learner that has deleted its replica under a record in between.
+			// Every member needs a Sync in the new epoch. The Sync carries the new record, which a replica host must have before any change
+			// made under that record. It also detects a learner that has deleted its replica under a record that this primary never saw.
 			m.synced = false
 			s.members = append(s.members, m)
 		}
@@ -183,9 +184,9 @@ func (o *Primary) Lost(peer Peer) {
 	})
 }
 
-// Idle reports whether a change may begin: none is in progress, and every awaited replica has been in sync once. Until then, replicas may
-// differ in a change that an earlier primary left unacknowledged. A new change would settle that difference wrongly, because a recovery
-// takes it as proof that every earlier Write is final.
+// Idle reports whether a change may begin: no change is in progress, and every awaited replica has been in sync once. Until they have been,
+// some replicas may lack a change that an earlier primary left unacknowledged. A new change would wrongly make that change count as final,
+// because a recovery takes any later change as proof that all replicas have every earlier Write.
 func (o *Primary) Idle() bool {
 	if o.current.Number != 0 {
 		return false
@@ -281,8 +282,8 @@ func (o *Primary) Waiting() []Peer {
 }
 
 // Ready lists, by shard, the learners that have everything that a recovery needs. The caller reports them to Nimbus under the newest epoch.
-// No learner is ready while a change that an earlier primary or process left unfinished is missing on some replica, because the learner may
-// have taken that change as final too soon.
+// No learner is ready while the primary is still resending a change that an earlier primary or process left unfinished, because a learner
+// may have taken that change as final before all replicas have it.
 func (o *Primary) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
 	o.each("", func(shard int, s *primaryShard, m *member) {

@@ -16,7 +16,8 @@ type SetRecord struct {
 	Def    stateapi.Definition `json:"def"`
 	Copies int                 `json:"copies"`         // the wanted number of replicas of each shard
 	Data   int                 `json:"data,omitempty"` // the wanted k of the erasure code; 0 means full replicas
-	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Owner is empty if the state was removed
+	// Config names the primary and the replica hosts. Its Epoch is 0 if there is no state, and its Owner is empty if the state was removed.
+	Config Config `json:"config"`
 	// Missing lists the unreachable supervisors for which the task is waiting, because some shard cannot be recovered without them.
 	Missing []Peer `json:"missing,omitempty"`
 	// Bolt is the component to which the state belongs, for a state whose name has a slash and so does not identify the component by
@@ -27,13 +28,14 @@ type SetRecord struct {
 	Routing string `json:"routing,omitempty"`
 	// Regional is set if the state was last used by a regional component, and so has only the tuples of this site.
 	Regional bool `json:"regional,omitempty"`
-	// UsedSince is the time in the id of the first topology version that has run with this data, in seconds. It is 0 until one has, and so
-	// also after an import or the rebuilding of a lost record. Only Nimbus reads it, to decide where a Kafka spout continues.
+	// UsedSince is the time, in seconds, in the id of the first topology version that has run with this data. It is 0 until a version has
+	// run with the data, which is also the case after an import or after a lost record was rebuilt. Only Nimbus reads it, to decide where a
+	// Kafka spout continues.
 	UsedSince int64 `json:"usedSince,omitempty"`
 	// Orphaned is set from the rebuilding of a lost record until a topology of that name runs again. The state does not expire meanwhile.
 	Orphaned bool `json:"orphaned,omitempty"`
-	// Came identifies the task's last arrival from another site whose keys have all been imported into the state. Once it is recorded, the
-	// other site may give up its copies.
+	// Came identifies the last arrival of the task from another site, and is set once all keys of that arrival have been imported into the
+	// state. The other site may then give up its copies of the state.
 	Came string `json:"came,omitempty"`
 	// Left names the site to which the task has gone with its state. The data in this site is then out of date.
 	Left string `json:"left,omitempty"`
@@ -68,25 +70,25 @@ type Report struct {
 	Wanted   bool                `json:"wanted,omitempty"`   // a client on the sender has asked for the state
 	HasState bool                `json:"hasState,omitempty"` // the primary of this epoch has the state on its disk
 	InMemory bool                `json:"inMemory,omitempty"` // the primary of this epoch has recovered the state, and is writing it to its disk
-	Loading  bool                `json:"loading,omitempty"`  // with InMemory: the keys are still arriving
+	Loading  bool                `json:"loading,omitempty"`  // set with InMemory if the recovered state's keys are still arriving
 	Ready    map[int][]Peer      `json:"ready,omitempty"`    // the learners that are in sync, by shard
 	Unsound  map[int][]Peer      `json:"unsound,omitempty"`  // the sources in which a recovery found damage, by shard
 	Recoded  bool                `json:"recoded,omitempty"`  // all replicas use this epoch's erasure code
-	Newer    uint64              `json:"newer,omitempty"`    // asks for an epoch above this one, which a replica has seen
+	Newer    uint64              `json:"newer,omitempty"`    // an epoch that a replica has seen; the primary asks for a higher epoch
 	Lost     bool                `json:"lost,omitempty"`     // the primary's disk has lost the state
-	Outdated bool                `json:"outdated,omitempty"` // the sender's data is known to be older than what it has confirmed
+	Outdated bool                `json:"outdated,omitempty"` // the sender's data is known to lack changes that the sender has confirmed
 	Without  []Peer              `json:"without,omitempty"`  // the primary asks to commit without these replica hosts
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be removed from all supervisors
-	Expired  bool                `json:"expired,omitempty"`  // with Gone: only if Nimbus agrees that it is unused
-	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
-	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in SetRecord.Fetch, and imported this replica
+	Expired  bool                `json:"expired,omitempty"`  // set with Gone to remove the state only if Nimbus finds it unused
+	Came     string              `json:"came,omitempty"`     // the task's arrival from another site whose keys the primary has imported
+	Fetched  *Stamp              `json:"fetched,omitempty"`  // the replica that the primary has imported from the site in SetRecord.Fetch
 	Keep     Peer                `json:"keep,omitempty"`     // an operator's choice of data: a claim's sender, KeepCurrent, KeepNone or KeepStale
 	Start    Start               `json:"start,omitzero"`     // an opening of the state, to be added to SetRecord.Starts
-	Seen     Stamp               `json:"seen,omitzero"`      // with Keep: the stamp of the record that the operator looked at
+	Seen     Stamp               `json:"seen,omitzero"`      // set with Keep: the stamp of the record that the operator saw when choosing
 
 	Heir MigrationTarget `json:"heir,omitzero"` // the sender's progress as a migration target
 
-	Succession *Succession `json:"succession,omitempty"` // what a primary of gust 0.4.0 or 0.5.0 sends instead of Without
+	Succession *Succession `json:"succession,omitempty"` // the request to drop full hosts, as gust 0.4.0 and 0.5.0 send it for Without
 }
 
 // Succession is how a primary of gust 0.4.0 or 0.5.0 asks to commit without full hosts. It lists, by shard, the replica hosts that refuse
@@ -110,13 +112,13 @@ type View struct {
 	Home   Peer        // the supervisor to which the task is assigned, or ""
 	Copies int         // the wanted number of replicas of each shard
 	Data   int         // the wanted k of the erasure code; 0 means full replicas
-	After  uint64      // the newest epoch of any removed state; a new state begins above it
+	After  uint64      // the newest epoch of any removed state; a new state begins in a higher epoch
 	Heir   Peer        // the target of the task's announced migration, or ""
 
 	Term   uint64  // Nimbus's current term; with 0, records get no history ID
 	Mixed  bool    // a live peer runs a release that writes data without a history ID
 	Claims []Claim // the claims on this task
-	Fetch  string  // the site from whose remote replica a state that begins now is filled, or ""
+	Fetch  string  // the site whose remote replica fills the state if the state begins now, or ""
 
 	// StandIn is set if no task uses the state, and Home is instead a supervisor that Nimbus has chosen. The state then never begins empty.
 	StandIn bool

@@ -29,7 +29,7 @@ const (
 // Change describes one change of a task's state, without its batch. Comments call it a change, because "record" means the replica-set
 // record (SetRecord).
 type Change struct {
-	Number   uint64 // rises with each change of the task, and is never used twice
+	Number   uint64 // the change's number, which rises with each change of the task and is never reused
 	Kind     Kind
 	TxID     int64  // Storm's transaction id; a Write has none
 	Shards   uint64 // bit i is set if the change touches shard i
@@ -44,7 +44,7 @@ func (r Change) Touches(shard int) bool { return r.Shards>>shard&1 == 1 }
 type Position struct {
 	Last        uint64 // the number of the newest change
 	Committed   uint64 // the number of the Prepare that was committed last
-	CommittedTx int64  // that Prepare's txid, which Storm commits again after a failure
+	CommittedTx int64  // the txid of the last committed Prepare, which Storm commits again after a failure
 	Written     uint64 // the number of the last Write that is final
 	Pending     Change // a Prepare that is neither committed nor rolled back; its Number is 0 if there is none
 	Writing     Change // a Write that some replicas may lack, so it is not final; its Number is 0 if there is none
@@ -74,7 +74,7 @@ const (
 type Effect struct {
 	Writing Step // what happens to the Write that is not final
 	Pending Step // what happens to the Prepare that is neither committed nor rolled back
-	Keep    bool // whether the change's own part is stored as the new Write or Prepare
+	Keep    bool // whether the shard's part of the new change is stored as its undecided Write or Prepare
 }
 
 // Step is what happens to an undecided part, which is a shard's part of a Prepare or of a Write that is not final.
@@ -171,7 +171,9 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 		return Gap, Effect{}
 	}
 	if current != 0 && c.Last == current {
-		return Taken, Effect{} // the replica accepted the change in progress while in sync, and numbers are never reused
+		// The replica already has the change in progress. It was in sync when it accepted that change, and numbers are never reused, so it
+		// is still in sync.
+		return Taken, Effect{}
 	}
 	if current != 0 && c.Written == current { // a new primary is resending a Write that is already final here
 		p.Last, p.Written = current, current
@@ -184,8 +186,9 @@ func (c *Replica) Sync(epoch uint64, p Position, current uint64) (Verdict, Effec
 	return Taken, e
 }
 
-// stepsTo finds out how a replica at p can reach the position to without being sent keys: it returns whether to apply, drop or leave p's
-// undecided Write and Prepare. It returns false if no combination of these steps gives the same keys and undecided parts.
+// stepsTo finds out how a replica at position p can reach the target position, to, without being sent keys. It returns whether to apply,
+// drop or leave the replica's undecided Write and Prepare. It returns false if no combination of these steps gives the target's keys and
+// undecided parts.
 func (p Position) stepsTo(to Position) (Effect, bool) {
 	for _, writing := range []Step{Leave, Apply, Forget} {
 		for _, pending := range []Step{Leave, Apply, Forget} {

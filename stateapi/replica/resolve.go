@@ -8,8 +8,8 @@ import "fmt"
 
 // Decision is the outcome of a recovery for the changes that were undecided when the primary was lost.
 type Decision struct {
-	At       []Position // each shard's position once Writing and Pending are carried out
-	Writing  []Step     // by shard, whether the undecided Write is applied or dropped; it comes before Pending
+	At       []Position // each shard's position after its undecided Write and Prepare have been resolved
+	Writing  []Step     // by shard, whether the undecided Write is applied or dropped, before the Prepare is resolved
 	Pending  []Step     // by shard, whether the pending Prepare is committed, dropped or left
 	Prepared Change     // the Prepare that the bolt receives when it opens the state; its Number is 0 if there is none
 	// Current is an undecided Write that the recovery keeps, but that replicas which were not read may lack. At does not include it: it
@@ -45,7 +45,8 @@ func Resolve(found []Replica) (Decision, error) {
 		case isInAllShards(found, w, func(c Replica) Change { return c.Writing }):
 			d.Writing[i], p.Writing, p.Last = Apply, Change{}, w.Number-1
 			d.Current = w
-		// The Write is dropped. Last goes back before it, because a later primary may keep this Write and send it again.
+		// The undecided Write is dropped. The shard's last change number goes back to before the Write, because a later primary may keep
+		// this Write and send it again.
 		default:
 			d.Writing[i], p.Writing, p.Last = Forget, Change{}, w.Number-1
 		}

@@ -15,8 +15,8 @@ import (
 
 // coding is the primary's view of a shard's stripes.
 type coding struct {
-	stripe  Stripe // the stripe in which this primary last anchored replicas, as Stripe.Kept returns it
-	series  uint64 // shared by the rounds since the last fully staged round; see Piece.Series
+	stripe  Stripe // the stripe in which this primary last anchored replicas; zero if they got full snapshots
+	series  uint64 // the Piece.Series of new pieces; it changes once a round has been staged on every host
 	running bool   // a round is in progress
 	renew   bool   // a replica host has asked for a new round
 }
@@ -36,7 +36,7 @@ type Round struct {
 	Series uint64
 	At     Position // the snapshot contains at least the changes up to this position
 	Peers  []Peer   // the replica hosts, by the index of their piece
-	Gaps   []Peer   // the hosts without usable data, which get a new replica at At; the others keep their later batches
+	Gaps   []Peer   // the hosts without usable data, whose replicas are replaced by the snapshot instead of anchored
 }
 
 // Piece returns the piece that goes to Peers[i].

@@ -17,8 +17,9 @@ import (
 // SafetyBreach is the message that Nimbus logs if CheckSafety returns an error.
 const SafetyBreach = "a keyed state has lost a complete copy without a failure, and is less safe until its replicas are rebuilt"
 
-// CheckSafety returns an error if a decision has left a shard with fewer complete copies than both its working copies before and the
-// configured number. The decision has made the record next out of w, with v and reports as its inputs.
+// CheckSafety returns an error if a decision has given up a copy of a shard without need. The record next must keep as many complete copies
+// of each shard as were working under w, or the configured number if that is lower. v and reports are the inputs from which the decision
+// has made next out of w.
 func (w SetRecord) CheckSafety(next SetRecord, v View, reports []Report) error {
 	if !w.Exists() || len(v.Claims) > 0 || slices.ContainsFunc(reports, func(r Report) bool { return r.Gone || r.Keep != "" }) {
 		// The check does not apply to a new state, to an operator's removal or choice of data, or while supervisors claim other data.

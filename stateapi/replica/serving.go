@@ -43,7 +43,8 @@ func (c Config) serve(s Site, loading bool) (Config, bool) {
 
 // withEligibleSources keeps a failed source from blocking a primary that commits while its keys are still arriving, and does nothing at
 // other times. It lists in Eligible the sources that are dead or block commits, if every shard has another source. The primary then asks to
-// go on without them, and its transfer continues through both new epochs. The caller knows that the primary is alive.
+// go on without the failed sources. Each of the two steps begins a new epoch, but neither interrupts the transfer of the keys. The caller
+// knows that the primary is alive.
 func (c Config) withEligibleSources(s Site) Config {
 	primary, _ := s.find(c.Owner)
 	if !c.ServesWhileLoading() || primary.Unknown || c.Eligible != nil {

@@ -21,9 +21,10 @@ func (o *Primary) Ahead(shard int) Position {
 	return at
 }
 
-// Certain reports whether any recovery will find a change, because all awaited replicas have it. It is also true if the change does not
-// touch the shard. A snapshot may contain keys of the change that was in progress when its export ended, so it is not used until that
-// change is certain. Replicas that are waiting for a snapshot themselves are not counted, since they get the change with it.
+// Certain reports whether a change would survive any recovery, because all awaited replicas have it. It is also true if the change does not
+// touch the shard. A snapshot may contain keys of the change that was in progress when its export ended, so the snapshot is not used until
+// that change is certain. Replicas that are waiting for a snapshot themselves are not counted, since they get the change with their
+// snapshot.
 func (o *Primary) Certain(shard int, r Change) bool {
 	certain := true
 	if r.Touches(shard) && r.Number == o.current.Number {
@@ -34,9 +35,9 @@ func (o *Primary) Certain(shard int, r Change) bool {
 	return certain
 }
 
-// Release reports whether a snapshot that began at a position may replace the replicas on some hosts, and if so records that it will. A
-// recovery may read an awaited replica at any moment, so an awaited replica gets no snapshot during whose export keys have changed. The
-// change in progress waits for that replica, so the next snapshot will succeed.
+// Release reports whether a snapshot that began at a position may replace the replicas on some hosts, and if so records that it will. It
+// refuses if keys have changed during the snapshot's export and commits wait for one of these replicas, because a recovery may read that
+// replica at any moment. The next snapshot then succeeds, because no keys change while the change in progress waits for the replica.
 func (o *Primary) Release(shard int, at Position, to ...Peer) bool {
 	members := slices.DeleteFunc(slices.Clone(o.shards[shard].members), func(m *member) bool { return !slices.Contains(to, m.peer) })
 	if at.Level() != o.Ahead(shard).Level() && slices.ContainsFunc(members, func(m *member) bool { return m.awaited }) {

@@ -7,9 +7,9 @@ package replica
 import "slices"
 
 // LoadOrder returns the replicas (offers) from which a shard can be fetched while its task already runs, in the order in which to try them.
-// It returns nil if no offer is usable, or if any is erasure-coded. The first offer is the input of Resolve. A later offer can replace the
-// first as soon as its replica has applied the same batches: whatever it has beyond them is a Write that is on all replicas, which Resolve
-// keeps.
+// It returns nil if no offer is usable, or if any is erasure-coded. The first offer is the input of Resolve. A later offer can stand in for
+// the first once its replica has applied the same batches. Any further batch in that replica is a Write that all replicas have, which
+// Resolve keeps anyway.
 func LoadOrder(shard int, offers []Offer) []Offer {
 	if slices.ContainsFunc(offers, func(o Offer) bool { return o.Stripe.Coded() }) {
 		return nil

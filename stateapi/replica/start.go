@@ -60,8 +60,9 @@ func (w SetRecord) WithStart(s Start) SetRecord {
 	return w
 }
 
-// Lacks reports whether the state has lost changes that an earlier primary had completed according to p, because the next primary found
-// fewer changes at its start. If the record does not list p's start, the next primary is identified by the time of its start.
+// Lacks reports whether the state has lost changes that an earlier primary had completed. p identifies that primary and its newest
+// completed change. Changes were lost if the next primary did not find that change when it opened the state. If the record does not list
+// the earlier primary's start, the next primary is the first that started later.
 func (w SetRecord) Lacks(p Progress) bool {
 	if p == (Progress{}) {
 		return false

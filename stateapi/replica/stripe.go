@@ -35,7 +35,7 @@ func (s Stripe) Kept() Stripe {
 // Piece is the part of a stripe that one replica host stores.
 type Piece struct {
 	Stripe
-	Index int // from 0 to Pieces - 1
+	Index int // the piece's position in its stripe, from 0 to Pieces - 1
 	// Series lets a host drop the pieces of failed rounds. It stays the same for a primary's rounds until one round has been staged on
 	// every host. Only the last round of a series can be used, so its piece replaces the host's earlier pieces of that series.
 	Series uint64
@@ -65,8 +65,8 @@ func (l Level) With(o Level) Level {
 // never write into the array behind Pieces, so a Shelf can be copied.
 type Shelf struct {
 	Stripe Stripe  `json:",omitzero"`  // the stripe in which the replica is anchored; zero for a full snapshot
-	Floor  Level   `json:",omitzero"`  // the batches that exist only in the snapshot; a new snapshot must include them
-	Pieces []Piece `json:",omitempty"` // the piece of Stripe, and of newer stripes in which other replicas may be anchored
+	Floor  Level   `json:",omitzero"`  // the level up to which batches exist only in the snapshot; a new snapshot must reach it
+	Pieces []Piece `json:",omitempty"` // the replica's piece of Stripe, and its pieces of newer stripes that others may use
 }
 
 // Piece returns the replica's piece of the stripe with the given ID, and whether the replica has it.
