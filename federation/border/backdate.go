@@ -50,7 +50,9 @@ func backlogInterval(stamps []stamp, old int) float64 {
 		return meanInterval(stamps[max(recent-1, 0):])
 	}
 	even := float64(last-stamps[old-1]) / float64(len(stamps)-old)
-	if usual := meanInterval(stamps[:old]); usual > 0 && even > 2*usual { // The data source paused during the update too.
+	// A backlog with less than half the stream's usual rate shows that the data source paused during the update too. The usual interval
+	// between tuples is then the better estimate.
+	if usual := meanInterval(stamps[:old]); usual > 0 && even > 2*usual {
 		return usual
 	}
 	return even

@@ -81,18 +81,18 @@ type Border struct {
 	log        *zap.Logger
 	warnings   rate.Sometimes
 	tasks      *tasks
-	budget     *frame.Budget            // memory for partly received frames from workers
-	budgets    map[string]*frame.Budget // memory for partly received batches, by site
+	budget     *frame.Budget            // limits the memory for partly received frames from workers
+	budgets    map[string]*frame.Budget // limits the memory for partly received batches, by sending site
 	began      time.Time
 	pressure   pressure
 	cycleRoles map[int32]cycleRole
-	ordering   *ordering   // mu guards ordering.merges
+	ordering   *ordering   // this site's merges and ordered channels; mu guards ordering.merges
 	congested  atomic.Bool // a buffer on a cycle of bolts is full in some site, so the spouts that feed cycles get no acks
 	inactive   atomic.Bool // the topology's spouts are deactivated, so the tuples that merges have delivered do not time out
 	assigned   signal
 	ended      chan struct{}
 	goroutines sync.WaitGroup          // the goroutines that Run waits for
-	stop       context.CancelCauseFunc // ends Run
+	stop       context.CancelCauseFunc // cancels Run's context, which ends Run
 	adoptions  chan adoption
 	resumed    atomic.Bool // set once the buffers on the disk are open
 	earlier    []*earlierVersion
@@ -288,7 +288,8 @@ func (b *Border) warnLimited(message string, fields ...zap.Field) {
 	b.warnings.Do(func() { b.log.Warn(message, fields...) })
 }
 
-// signal wakes one goroutine. Several raises before the goroutine waits count as one. Raising a nil signal does nothing.
+// signal is a channel that wakes one waiting goroutine when it is raised. Raising it several times before the goroutine waits counts as
+// once. Raising a nil signal does nothing.
 type signal chan struct{}
 
 func newSignal() signal { return make(signal, 1) }

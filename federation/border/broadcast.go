@@ -104,11 +104,11 @@ func (t *tasks) copies(c wireTuple, here string) (all []wireTuple) {
 	return all
 }
 
-// addCopies adds the copies of a tuple for a regional bolt or for topology.BroadcastID to the next batches of their channels. Each copy
-// gets a share of the anchors, so the tree is complete only when all copies are on the disk.
+// addCopies adds the copies of a tuple for a regional bolt or for topology.BroadcastID to the next batches of their channels. The tuple's
+// anchors are split among the copies, so the spout's tree is complete only when all copies are on the disk.
 func (r *workerReader) addCopies(ctx context.Context, c *wireTuple, anchors []byte) error {
 	copies := r.tasks.copies(*c, r.cfg.Site)
-	if len(copies) == 0 { // The tuple is invalid, and enqueue returns the error that says why.
+	if len(copies) == 0 { // A tuple that yields no copy is invalid, and enqueue returns the error that says why.
 		return r.enqueue(ctx, c, anchors, int32(c.task))
 	}
 	rest := slices.Clone(anchors)
@@ -147,9 +147,9 @@ func (p *pressure) blocksRegions(t *tasks) bool {
 	return false
 }
 
-// regionIn translates the region number old of a tuple that an earlier version has buffered. kept is false if the tuple is a broadcast's
-// copy that is no longer needed: its region has been removed, or its bolt is no longer regional. That bolt keeps only the copy for the
-// first region other than the site here.
+// regionIn translates the region number old, of a tuple that an earlier version has buffered, into the current version's numbering. kept is
+// false if the tuple is a broadcast's copy that is no longer needed, because its region has been removed or its bolt is no longer regional.
+// A bolt that is no longer regional needs just one copy, and keeps the copy for the first former region other than this site.
 func (h *hop) regionIn(t *tasks, old uint64, here string) (region uint64, kept bool) {
 	to := &t.all[h.task]
 	if !to.at.Regional {

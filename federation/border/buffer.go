@@ -51,10 +51,10 @@ type buffer struct {
 	incarnation uint64
 	marked      uint64 // the released position in the mark file; after opening, only trim uses this field
 
-	mu       sync.Mutex // guards the fields below, and keeps recent in the journal's order
+	mu       sync.Mutex // guards the fields below, and keeps the cached batches in the journal's order
 	recent   []journal.Record
 	deferred journal.Record // the newest batch, if it has not been written to the journal yet
-	end      uint64         // end position of the newest batch, including a deferred one
+	end      uint64         // end position of the newest batch, even if its write is deferred
 	released uint64
 }
 

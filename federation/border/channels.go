@@ -19,7 +19,7 @@ import (
 // full buffers can wait for each other only if the topology itself has a cycle (cycles.go). Each stream that may be shed
 // gets a separate channel.
 type channel struct {
-	site string // the site at the other end
+	site string // the site at the other end of the channel
 	// Bolt is the bolt's first task. Shed is 0 if the channel's tuples may not be shed, and otherwise 1 plus the index of their stream's
 	// rule in multisite.Plan.Shed.
 	Bolt int32 `json:"bolt"`

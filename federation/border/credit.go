@@ -50,11 +50,11 @@ const (
 type residence uint8
 
 const (
-	received  residence = iota // in memory, and counted against the credit
-	evicted                    // freed, so that only the sender has the batch's tuples
-	wanted                     // evicted and needed for a delivery, but not requested from the sender yet
-	requested                  // evicted and requested from the sender, but not received yet
-	refetched                  // in memory again after an eviction
+	received  residence = iota // the batch is in memory, and counts against the credit
+	evicted                    // the batch's tuples were freed, so that only the sender has them
+	wanted                     // the evicted batch is needed for a delivery, but has not been requested yet
+	requested                  // the evicted batch has been requested from the sender, but has not arrived yet
+	refetched                  // the batch is in memory again after an eviction
 )
 
 func (b *batch) hasBody() bool { return b.residence == received || b.residence == refetched }
@@ -111,7 +111,8 @@ func (in *receiver) appendMessages(out []byte) []byte {
 	}
 	out = in.requeues.appendRequest(in.appendFetches(out))
 	hasRoom := in.records < maxRecords && in.bytes < window
-	// Grant extra credit only while no evicted batch waits to be requested, because its tuples are older than any new ones.
+	// Grant extra credit only while no evicted batch waits to be requested again, because an evicted batch is older than any new batch and
+	// should arrive first.
 	if in.evictedTo > in.released && hasRoom && !in.wants {
 		out = binary.BigEndian.AppendUint64(out, creditMessage|(in.received+uint64(window-in.bytes)))
 	}
@@ -145,8 +146,8 @@ func (in *receiver) appendFetches(out []byte) []byte {
 }
 
 // demand makes an evicted batch the next to be fetched, because a lane waits for it. If other refetched batches fill the memory, they are
-// evicted again, because their tuples may be behind this batch in that lane. A receiver serves one demand at a time, or two lanes could
-// keep taking the memory from each other.
+// evicted again to make room, because their tuples may be queued behind this batch and so could never leave. A receiver serves one demand
+// at a time, or two lanes could keep taking the memory from each other.
 func (b *batch) demand() {
 	in := b.from
 	b.want()
@@ -170,8 +171,8 @@ func (b *batch) want() {
 	}
 }
 
-// fetchAgain evicts the batches in the state r, and has them requested from the sender anew. It serves to free memory, or to repeat the
-// requests of a broken stream.
+// fetchAgain evicts the batches whose residence is r, and has them requested from the sender anew. With refetched, that frees memory. With
+// requested, it repeats the requests that were lost with a broken stream.
 func (in *receiver) fetchAgain(r residence) {
 	for _, b := range in.batches {
 		if b.residence == r {

@@ -30,7 +30,7 @@ import (
 type earlierVersion struct {
 	*Border
 	wiring  multisite.Wiring
-	hops    map[[3]uint64]*hop // cached translations by an old tuple's task, source task and stream; nil for a leftover
+	hops    map[[3]uint64]*hop // cached translations, keyed by an old tuple's task, source task and stream; nil marks a leftover
 	decoder kryo.Decoder
 	// leftovers is the buffer for the tuples that fit no input of the current version. It is nil until the first leftover.
 	leftovers *buffer
@@ -41,8 +41,8 @@ type earlierVersion struct {
 	kept    int64
 }
 
-// hop says how to translate the tuples that an earlier version buffered for one task, source task and stream. It has their edge and task
-// ids in the current version. With regroup, each tuple's key fields choose its task instead.
+// hop says how to translate the tuples that an earlier version buffered for one task, source task and stream. It has the input (edge) and
+// the task ids that these tuples get in the current version. If regroup is set, each tuple's key fields choose its receiving task instead.
 type hop struct {
 	edge         multisite.Edge
 	task, source uint64
@@ -167,8 +167,9 @@ func (v *earlierVersion) keep(ctx context.Context, batches [][]byte) error {
 	return v.leftovers.mirror.Await(ctx)
 }
 
-// translating wraps take for the batches of an earlier version. The result gives their tuples the current task and stream ids before take
-// gets them, and stores the leftovers. If v is nil, the batches belong to the current version, and take is returned unchanged.
+// translating wraps take, the function that receives the batches of an old buffer, for the batches of an earlier version. The wrapper gives
+// their tuples the current task and stream ids before it calls take, and stores the leftovers. If v is nil, the batches belong to the
+// current version, and take is returned unchanged.
 func (v *earlierVersion) translating(take takeFunc) takeFunc {
 	if v == nil {
 		return take
@@ -211,8 +212,9 @@ func (v *earlierVersion) translateBatch(batch []byte) (fitting, leftovers []byte
 }
 
 // translate returns an earlier version's tuple with the task and stream ids of the current version. fits is false for a leftover, and the
-// task is 0 for a broadcast's copy that no region needs any more. The values are decoded only if the tuple's keys must choose a new task or
-// the Kryo settings have changed, and a value of the user's own class then makes the tuple a leftover.
+// task is 0 for a broadcast's copy that no region needs any more. The tuple's values are decoded only if its keys must choose a new task,
+// or if the Kryo settings have changed. The gateway cannot decode a value of the user's own class, so in these two cases that value makes
+// the tuple a leftover.
 func (v *earlierVersion) translate(old wireTuple) (next wireTuple, fits bool) {
 	key := [3]uint64{old.task, old.source, old.stream}
 	h, known := v.hops[key]

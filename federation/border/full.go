@@ -23,8 +23,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
-// maxDirect is the number of bytes of a stranded buffer that are in flight at once. The last batch may extend beyond it,
-// and the total is still well within the credit.
+// maxDirect is the number of bytes of a stranded buffer that are in flight at once. The last batch may exceed this limit, but the total
+// stays well within the channel's credit.
 const maxDirect = window / 4
 
 func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
@@ -141,7 +141,7 @@ func (b *Border) sendBatchesDirect(ctx context.Context, batches []journal.Record
 			}
 			parts[ch] = c.appendToBatch(parts[ch])
 		}
-		for ch, body := range parts { // Without a buffer, a batch's position is its end offset in the stream.
+		for ch, body := range parts { // These batches are in no buffer, so each one's position is its end offset in the stream.
 			wires[ch] = appendBatch(wires[ch], uint64(len(wires[ch])+batchHead+len(body)), body)
 		}
 	}

@@ -28,8 +28,8 @@ const (
 	// ackGap is the time without an ack after which a bolt is assumed to need more tuples before it acks, as a window does. Its lane's
 	// limit then grows faster.
 	ackGap = 4 * time.Second
-	// firstTuples is the number of a lane's first tuples that show whether its bolt has begun to ack. While any of them is not done, the
-	// bolt may need more tuples before it acks, so the limit may grow beyond what its rate of acks justifies.
+	// firstTuples is how many of a lane's first tuples are watched to see whether its bolt has begun to ack. While any of these tuples is
+	// not done, the bolt may need more tuples before it acks, so the lane's limit may grow beyond what the rate of acks justifies.
 	firstTuples = 20
 	// maxSetbacks bounds how often the pause of a limit's growth doubles. A setback is a sign that the limit has grown too far, such as
 	// many timeouts.
@@ -52,14 +52,17 @@ type limit struct {
 	reachedAt time.Duration // when the limit last held a tuple back
 	grownAt   time.Duration // when the limit last grew or began to hold tuples back; it grows again only growEvery later
 
-	ackedAt       time.Duration
-	timedOutAt    time.Duration
-	periodAcks    int  // the timely acks in the latest period with acks; a period lasts one message timeout
-	lastAcks      int  // the timely acks in the period with acks before the latest; they bound the limit's growth
-	maxPeriodAcks int  // the most timely acks within one message timeout; it bounds the limit of a bolt that stops acking
+	ackedAt    time.Duration
+	timedOutAt time.Duration
+	// periodAcks counts the acks that came before their tuple's timeout, in the latest period that had any. A period lasts one message
+	// timeout.
+	periodAcks int
+	// lastAcks is the previous value of periodAcks. The higher of the two counts bounds the limit's periodic growth.
+	lastAcks      int
+	maxPeriodAcks int  // the highest periodAcks so far; it bounds the limit of a bolt that stops acking
 	holdsTuples   bool // the bolt has kept a tuple for seconds without any ack and then acked it in time, as a window does
 
-	peak       int // the highest limit that growth has set since the last setback; falling to half of it is a setback
+	peak       int // the highest limit that growth has set since the last setback; falling to half of this peak is a setback
 	setbacks   int
 	resumesAt  time.Duration // when the limit may grow again after a setback
 	isQueueing bool          // the workers' queues do not become empty, so a slow ack lowers the limit
@@ -123,15 +126,17 @@ func (l *limit) acked(now, took time.Duration, backlog bool) {
 	l.periodAcks++
 	l.maxPeriodAcks = max(l.maxPeriodAcks, l.periodAcks)
 	switch {
-	case took < l.timeout/3 && backlog: // One more for each ack doubles the limit per round trip; a third of the timeout leaves room for that.
+	// Adding one for each quick ack doubles the limit in each round trip, which may double the time to an ack. An ack therefore counts as
+	// quick only within a third of the message timeout.
+	case took < l.timeout/3 && backlog:
 		l.set(l.tuples + 1)
 	case took > l.timeout/2 && l.isQueueing:
 		l.set(l.tuples - 1)
 	}
 }
 
-// ackedLate notes an ack that came after its tuple had been given up for another attempt. Soon after a timeout, it shows that tuples wait
-// too long in some queue, which is a setback for the limit.
+// ackedLate notes an ack that came after its tuple had been given up for another attempt. If a tuple has timed out recently, the late ack
+// shows that tuples wait too long in some queue, and counts as a setback for the limit.
 func (l *limit) ackedLate(now time.Duration) {
 	if l.timedOutAt > 0 && now-l.timedOutAt < l.timeout {
 		l.setBack(now)
@@ -143,7 +148,9 @@ func (l *limit) ackedLate(now time.Duration) {
 func (l *limit) timedOut(now time.Duration) {
 	l.timedOutAt = now
 	l.set(l.tuples - 1)
-	isRecent := now-l.timeout >= l.resumesAt // A tuple from before the end of a setback's pause may have timed out because of that pause.
+	// A timeout counts as recent only if its tuple was delivered after the last setback's pause. An older tuple may have timed out because
+	// of that pause.
+	isRecent := now-l.timeout >= l.resumesAt
 	isStuck := now-l.ackedAt >= l.timeout
 	hasCollapsed := isStuck || l.tuples <= l.peak/2
 	if isRecent && hasCollapsed {
@@ -171,8 +178,8 @@ func (l *limit) mayGrow(now time.Duration) bool {
 // grow is the limit's periodic increase, by up to an eighth. If the bolt has stopped acking and so seems to wait for more tuples, the limit
 // grows up to fourfold.
 func (l *limit) grow(now time.Duration) {
-	// The bolt may queue tuples internally, which its worker does not report. They would time out there if the limit exceeded the acks per
-	// message timeout (Little's law), so the growth stops a little below that number.
+	// The bolt may have an internal queue, which its worker does not report. Tuples would time out in that queue if the limit exceeded the
+	// number of acks per message timeout (Little's law), so the growth stops a little below that number.
 	drained := max(l.lastAcks, l.periodAcks) * 7 / 8
 	next := max(l.tuples, min(l.tuples+max(l.tuples/8, 1), drained))
 	if now-l.ackedAt >= ackGap {
@@ -189,9 +196,13 @@ func (l *limit) grow(now time.Duration) {
 func (l *limit) sizeForWaitingBolt() int {
 	next := max(4*l.tuples, initialPending)
 	switch {
-	case l.firstOpen > 0: // Some of the lane's first tuples are still held, so any acks may come from a filter in front of a window.
+	// The bolt still holds some of the lane's first tuples. Its acks so far may only be for tuples that a filter in front of a window has
+	// dropped, so they do not bound the limit.
+	case l.firstOpen > 0:
 		return next
-	case l.holdsTuples: // A bolt that holds tuples, such as a window, acks them only two fourfold increases later.
+	// A bolt that holds tuples, such as a window, may ack them only after the limit has grown fourfold twice more. It therefore gets up to
+	// 16 times its highest number of acks per timeout.
+	case l.holdsTuples:
 		return min(next, 16*l.maxPeriodAcks)
 	}
 	return min(next, 4*l.maxPeriodAcks)

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// Bolts in front of a window turn a quick replay into disorder. A merge with bolts in front of its window is therefore paced: it runs
-	// at most maxSpeed times as fast as its stamps, with a burst of maxBurst, and lets none of its lanes get more than maxSpread ahead. A
-	// longer pause between two stamps counts as maxSpread.
+	// If a backlog is delivered too quickly, the bolts in front of a window reorder its tuples. A merge with bolts in front of its window
+	// is therefore paced. In one second, it delivers at most maxSpeed seconds' worth of stamps, apart from a burst of maxBurst. No lane may
+	// get ahead of another by more than maxSpread of stamps, and a longer gap between two stamps counts as only maxSpread.
 	maxSpeed  = 15
 	maxBurst  = 2 * maxSpeed * tick
 	maxSpread = time.Second
@@ -44,17 +44,19 @@ type merge struct {
 	// because these bolts would reorder it.
 	isPaced bool
 	// mayHaveFormerSenders is set after a slide or an update, when a site that no longer runs a sending task may still have buffered tuples
-	// for the merge. The merge then waits for its sources to start even if it awaits only one.
+	// for the merge. The merge then waits for its sources to start even if it has only one awaited source, so that these older tuples can
+	// arrive first.
 	mayHaveFormerSenders bool
-	// versionBegan is when a new version of the topology started in this gateway, which tells its spouts' backlogs from older tuples. It is
-	// zero if the version has run here before, and once the backlogs are interleaved.
+	// versionBegan is when a new version of the topology started in this gateway. Tuples with later stamps may be the backlogs of the new
+	// spouts, and tuples with earlier stamps are from an earlier version. It is zero if the version has run here before, and after the
+	// backlogs have been interleaved.
 	versionBegan stamp
 
 	lastStamp stamp         // the stamp of the last batch that a paced merge has passed on
-	budget    time.Duration // the span of stamps that a paced merge may still pass on; each tick refills it
+	budget    time.Duration // how many seconds' worth of stamps a paced merge may still deliver; each tick adds to it
 	polledAt  time.Duration
-	frontier  stamp         // the stamp that the awaited sources had reached at the last tick; if it stalls, the merge waits
-	lost      time.Duration // time spent waiting or deactivated that has yet to be added to the pending tuples' timeouts
+	frontier  stamp         // the stamp that all awaited sources had reached at the last tick, which shows if they stall
+	lost      time.Duration // time spent waiting or deactivated, by which the pending tuples' timeouts are yet to be extended
 	renewedAt time.Duration // when the ackers were last told to reset the timeouts of the merge's pending tuples
 	renewals  []ref         // the pending tuples whose ackers have yet to get a timeout reset, which keeps their trees
 }
@@ -99,7 +101,9 @@ func (k *skew) note(difference, now time.Duration) {
 	if now-k.began < skewPeriod {
 		return
 	}
-	if k.samples > int(skewPeriod/tick/2) { // A period with few clock readings had a backlog, which delays them and spoils the estimate.
+	// A period with few clock readings is ignored. The channel had a backlog then, which delays the readings and spoils the estimate of the
+	// skew.
+	if k.samples > int(skewPeriod/tick/2) {
 		k.ahead = k.greatest
 	}
 	k.samples = 0
@@ -228,8 +232,8 @@ func restoreOrder(queue []ref, first int) {
 	slices.SortStableFunc(queue[:end], byStamp)
 }
 
-// poll runs once a tick. It lets a paced merge pass on further batches. It also extends the pending tuples' timeouts by the time for which
-// the merge has waited for a source or the topology has been inactive, when a window cannot ack them.
+// poll runs once a tick. It lets a paced merge pass on further batches. It also measures the time in which a window cannot ack its tuples,
+// because the merge waits for a source or the topology is inactive, and extends the pending tuples' timeouts by that time.
 func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	elapsed := now - m.polledAt
 	m.polledAt = now
@@ -246,7 +250,7 @@ func (m *merge) poll(timeout, now time.Duration, isInactive bool) {
 	m.frontier = frontier
 	if isInactive {
 		m.lost += elapsed
-	} else if max(frontier, before) < math.MaxInt64 { // Count the time by which the awaited sources' stamps have stalled, if any source is awaited.
+	} else if max(frontier, before) < math.MaxInt64 { // Add the time by which the awaited sources' stamps have fallen behind.
 		m.lost = max(m.lost+elapsed-max(frontier.sub(before), 0), 0)
 	}
 	if m.lost < extendEvery {

@@ -26,8 +26,8 @@ import (
 )
 
 const (
-	// slack is the number of bytes that workers may still send after back-pressure has begun. Batches are dropped beyond
-	// it, and also while more than maxAnchors anchors wait for their ack.
+	// slack is the number of bytes that workers may still add to a buffer after back-pressure has begun. Further batches are dropped.
+	// Batches are also dropped while more than maxAnchors anchors wait for their ack.
 	slack      = 128 << 20
 	maxAnchors = 4 << 20
 	// diskBackoff is how long back-pressure lasts after a batch had to be dropped, for example because the disk is full.
@@ -63,7 +63,7 @@ type outboundQueue struct {
 	buffer         *buffer
 	toSync, toSend signal
 	syncSoon       *lowlatency.Alarm      // wakes syncAndAck after a short delay, so that a batch is sent before its fsync
-	sender         atomic.Pointer[sender] // nil while there is no stream to the receiver
+	sender         atomic.Pointer[sender] // the sender of the current stream; nil while there is no stream to the receiver
 	unacked        atomic.Int64           // number of anchors that were accepted but not acked yet
 
 	mu      sync.Mutex // guards the fields below
@@ -157,7 +157,8 @@ func (q *outboundQueue) syncAndAck(ctx context.Context) error {
 			q.mu.Unlock()
 		}
 		q.mu.Lock()
-		// Stop collecting while many anchors wait for an unreachable acker. The rest stay in q.anchors, where they cause back-pressure.
+		// Take no further anchors for acking while many durable anchors still wait for an unreachable acker. The new anchors stay in
+		// q.anchors, where they cause back-pressure.
 		if len(durable) < maxAnchors/4 {
 			durable = append(durable, q.anchors...)
 			q.anchors = q.anchors[:0]

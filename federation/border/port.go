@@ -29,7 +29,8 @@ func (b *Border) admitWorker(ctx context.Context, conn *workerConn) bool {
 	}
 	secured, err := b.secureServer(conn.socket)
 	if err != nil {
-		if ctx.Err() == nil && !errors.Is(err, io.EOF) { // Supervisors connect only to see whether the port is open.
+		// A connection that ends without a handshake is not logged, because supervisors connect only to see whether the port is open.
+		if ctx.Err() == nil && !errors.Is(err, io.EOF) {
 			b.warnLimited("refused a connection to a port for workers", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
 		}
 		return false

@@ -29,7 +29,7 @@ type pressure struct {
 	mu      sync.Mutex      // guards the fields below; no other lock is taken while it is held
 	full    map[channel]int // number of full channels, by site and bolt
 	paused  bool
-	changed chan struct{} // closed and replaced at each change, which makes the workers get a new status
+	changed chan struct{} // closed and replaced at each change of back-pressure, so that workers get a new status
 }
 
 func (p *pressure) announce() {

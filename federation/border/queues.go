@@ -39,7 +39,7 @@ func newQueueReports(s multisite.Record) *queueReports {
 // note stores a worker's report, which has the fill of each executor's queue from 0 to 1.
 func (q *queueReports) note(fill map[int32]float64, now time.Duration) {
 	for task, share := range fill {
-		if task <= 0 || int(task) >= len(q.firsts) { // Storm also reports on its system executor.
+		if task <= 0 || int(task) >= len(q.firsts) { // Skip unknown tasks, such as the system executor that Storm reports too.
 			continue
 		}
 		report := q.byTask[task]

@@ -32,7 +32,7 @@ type receiver struct {
 	bytes                      int
 	tuples, repeats, abandoned int64
 
-	source      *source // the channel's place in its merge, or nil if it leads to no event-time window
+	source      *source // the channel as a source of its merge, or nil if it leads to no event-time window
 	takesStamps bool    // the sender understands reports of deliveries and requests to requeue tuples (Hello.Stamps)
 	delivered   uint64  // all tuples before this position have been delivered once; the sender is told for its statistics
 
@@ -41,15 +41,15 @@ type receiver struct {
 	requeues  requeues
 
 	// credit.go uses these fields to evict batches and to fetch them again.
-	refetches bool   // the sender can send a batch again, without which none may be evicted
+	refetches bool   // the sender can send a batch again; otherwise no batch may be evicted
 	records   int    // bytes that tracking the unreleased batches takes; maxRecords bounds it
 	refetched int    // bytes of the evicted batches that are being fetched or are in memory again
-	evictedTo uint64 // end of the newest evicted batch; the sender gets extra credit until that is released
+	evictedTo uint64 // end of the newest evicted batch; the sender gets extra credit until that batch is released
 	wants     bool   // some evicted batch may be needed again, and has not been requested from the sender yet
 	demanded  *batch // the evicted batch that is fetched first because a lane waits for it, until it arrives
 
 	connected bool     // the current stream from the sender is still open
-	stream    net.Conn // the current stream; batches from any other are refused
+	stream    net.Conn // the current stream from the sender; batches from an earlier stream are refused
 	toReport  signal   // wakes the goroutine that sends releases and other messages on the current stream
 }
 
@@ -190,8 +190,9 @@ func (b *Border) takeBatches(in *receiver, conn net.Conn) error {
 			size:   costOf(body),
 		})
 	}
-	// takeSingle saves a goroutine switch. It takes a frame that holds exactly one batch, on the goroutine that reads the connection
-	// between the gateways. If that fails, the loop below reads the same bytes and returns the error.
+	// takeSingle handles a frame that holds exactly one batch directly on the goroutine that reads the connection between the gateways,
+	// which saves a goroutine switch. If the batch is refused, the frame stays unread, and the loop of takeBatches reads it again and
+	// returns the error.
 	takeSingle := func(piece []byte) bool {
 		return len(piece) >= batchHead &&
 			int64(binary.BigEndian.Uint32(piece[8:])) == int64(len(piece)-batchHead) &&
@@ -237,7 +238,9 @@ func (t *tasks) index(tuples []deliveryRecord, body []byte, from channel, to str
 		} else if ch != (channel{site: to, Bolt: from.Bolt, Shed: from.Shed}) {
 			return nil, fmt.Errorf("%w: task %d is not the target of this channel to site %s", frame.ErrMalformed, c.task, to)
 		}
-		if !t.runsOrRanIn(from.site, c.source) && from.site != to { // A site's own buffers may hold re-routed tuples of any task.
+		// A tuple from another site must come from a task that runs or ran there. This site's own buffers are exempt, because they may hold
+		// re-routed tuples of any task.
+		if !t.runsOrRanIn(from.site, c.source) && from.site != to {
 			return nil, fmt.Errorf("%w: task %d has never run in site %s", frame.ErrMalformed, c.source, from.site)
 		}
 		tuples = append(tuples, deliveryRecord{at: uint32(at), task: uint16(c.task), untracked: c.untracked})

@@ -123,7 +123,7 @@ func (b *Border) rerouteBatches(ctx context.Context, batches []journal.Record) (
 			return 0, err
 		}
 		h.to.mu.Lock()
-		h.to.updatePressure() // Refresh Flow.Waiting, or an update could mistake the buffer for an empty one.
+		h.to.updatePressure() // Refresh the reported backlog (Flow.Waiting), or an update could take the buffer for empty.
 		h.to.mu.Unlock()
 		h.to.toSend.raise()
 		if err := h.to.buffer.mirror.Await(ctx); err != nil {

@@ -33,7 +33,7 @@ type workerConn struct {
 	served chan struct{} // closed when this Border has stopped using the connection, so that the next Border may take it
 
 	mu       sync.Mutex // guards detached and the deadlines
-	detached bool       // handed to the next Border: reads fail, and Close does nothing
+	detached bool       // the next Border has the connection, so reads fail and Close does nothing
 }
 
 // port is the listener to which the local workers send the tuples for the tasks of another site.
@@ -114,9 +114,9 @@ func (b *Border) Retire(ctx context.Context, next *Border) {
 	}
 }
 
-// movedFrom returns the tasks that a slide moves from the gateway's port for a site to another of its ports. A worker would send to the new
-// port before it is connected, and lose these tuples. Retire therefore reports the tasks as blocked, and the worker holds their tuples
-// until the new port reports otherwise.
+// movedFrom returns the tasks that local workers reach through the gateway's port for the given site, and will reach through another port
+// after a slide. A worker would send to the new port before it is connected, and lose these tuples. Retire therefore reports the tasks as
+// blocked, and the worker holds their tuples until the new port reports otherwise.
 func (b *Border) movedFrom(site string, next *Border) (moved []int32) {
 	here := b.cfg.Span.Ports[site]
 	for id, task := range b.tasks.all {

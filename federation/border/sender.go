@@ -24,7 +24,7 @@ type sender struct {
 	// delivered is the position before which the receiver has delivered every tuple once, and serves the statistics.
 	takesStamps  atomic.Bool
 	delivered    atomic.Uint64
-	pendingClock atomic.Pointer[pendingClock] // the clock to send next, or nil
+	pendingClock atomic.Pointer[pendingClock] // the clock reading to send next on the stream, or nil
 
 	mu      sync.Mutex // guards the fields below, and is held while sending
 	from    uint64     // position of the next batch to send

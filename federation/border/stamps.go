@@ -88,7 +88,9 @@ func (b *Border) keepClocks(ctx context.Context, isFirstStart bool) {
 		}
 		for ch := range b.ordering.awaited {
 			q, err := b.queueFor(ctx, ch)
-			if err != nil { // Skip a buffer that cannot be opened. Its first tuple reports the error, and the window reports its wait.
+			// Skip a channel whose buffer cannot be opened. The error is reported when a tuple needs that buffer, and the receiving site
+			// reports that its window waits.
+			if err != nil {
 				continue
 			}
 			running[ch] = running[ch] || q.hasSettled(isFirstStart, workersAt)
@@ -105,7 +107,8 @@ func (q *outboundQueue) sendClock() {
 	p := pendingClock{at: q.nextStamp()}
 	_, p.position = q.buffer.extent()
 	if s := q.sender.Load(); s != nil {
-		s.pendingClock.CompareAndSwap(nil, &p) // Keep an earlier clock that is still unsent, because fewer batches must precede it.
+		// An earlier clock reading that is still unsent is kept, because it waits for fewer batches and so can be sent sooner.
+		s.pendingClock.CompareAndSwap(nil, &p)
 	}
 	q.toSend.raise()
 }

@@ -20,7 +20,7 @@ type streamStats struct {
 
 // streamID identifies an output stream of a component.
 type streamID struct {
-	source int32 // the first task of the component
+	source int32 // the first task of the component that emits the stream
 	stream uint64
 }
 
@@ -53,7 +53,8 @@ func (l *streamStats) note(t *tasks, tuples []byte, end uint64, at stamp) {
 	for len(tuples) > 0 {
 		var c wireTuple
 		rest, err := c.fromBatch(tuples)
-		if err != nil || t.streamOf(&c) == "" { // Only a damaged buffer has a malformed tuple, and the receiver reports it.
+		// A malformed tuple ends the counting. Only a damaged buffer has one, and the receiver reports it.
+		if err != nil || t.streamOf(&c) == "" {
 			return
 		}
 		if id := t.streamIDOf(&c); a == nil || a.streamID != id {

@@ -16,7 +16,7 @@ import (
 
 // The root id of an incoming tuple's tree encodes the batch's id, the tuple's index in the batch and the attempt. An acker's answer can
 // therefore be matched without a table of roots, and an ack for any attempt completes the tuple. The id is multiplied by scatter to spread
-// its bits, because ackers are chosen by it and hash it. gather is the inverse of scatter modulo 2^64.
+// its bits, because the root id selects the acker and is the key in that acker's hash table. gather is the inverse of scatter modulo 2^64.
 const (
 	indexBits   = 12
 	attemptBits = 16
@@ -29,10 +29,10 @@ const (
 type stage uint8
 
 const (
-	queued     stage = iota // waiting in its lane
-	pending                 // delivered and not yet acked; times out at deliveryRecord.due
-	backingOff              // failed by a bolt; returns to its lane at deliveryRecord.due
-	parked                  // set aside while it is requeued, or while its batch is evicted and the sender is unreachable
+	queued     stage = iota // the tuple waits in its lane
+	pending                 // the tuple is delivered and not yet acked; it times out at deliveryRecord.due
+	backingOff              // a bolt has failed the tuple, which returns to its lane at deliveryRecord.due
+	parked                  // the tuple is being requeued, or its batch is evicted and the sender is unreachable
 	done
 )
 
@@ -49,8 +49,8 @@ type deliveryRecord struct {
 	// isFirst is set if the tuple is among the first few that its lane delivered. While one of them is not done, the lane's limit may grow
 	// quickly (limit.firstOpen).
 	isFirst bool
-	// hasLeftQueue is set once the tuple has first left its lane, normally by its delivery, so that a repetition does not lower batch.fresh
-	// again.
+	// hasLeftQueue is set once the tuple has first left its lane, normally by its delivery. It keeps a repeated tuple from being subtracted
+	// again from its batch's count of never-delivered tuples (batch.fresh).
 	hasLeftQueue bool
 }
 
@@ -68,12 +68,12 @@ type batch struct {
 
 	size        int // bytes that the batch counts against the credit (costOf)
 	undelivered int // number of tuples that are neither pending nor done; the batch may be evicted only at 0
-	fresh       int // number of tuples that have never been delivered; at 0 the sender is told of the delivery
+	fresh       int // number of tuples that have never been delivered; at 0 the batch is reported as delivered
 	residence   residence
 }
 
-// costOf returns what a batch counts against the credit. It is at most the batch's size in the sender's buffer, so that a
-// correct sender never exceeds the credit, and it is positive even for an empty batch.
+// costOf returns how many bytes a batch counts against the credit. The cost is at most the batch's size in the sender's buffer, so that a
+// correct sender never exceeds the credit. Even an empty batch has a positive cost.
 func costOf(body []byte) int { return len(body) + 64 }
 
 // ref identifies a tuple within a batch.
@@ -228,7 +228,7 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 }
 
 // deliver passes the queued tuples of each lane to give, which sends them to a worker, in order and up to the lane's limit. Each tuple gets
-// the delivery state that give returns. If that is queued, the lane stops until the next call.
+// the delivery state that give returns. If give leaves a tuple queued, that tuple's lane stops until the next call of deliver.
 func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	t.busy = slices.DeleteFunc(t.busy, func(task uint16) bool {
 		l := &t.lanes[task]

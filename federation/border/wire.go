@@ -38,10 +38,10 @@ type task struct {
 	component string
 	at        multisite.Location
 	site      string // the site that runs the task; empty for system and regional tasks, which run in several
-	first     int32  // first task of its component
+	first     int32  // the first task of the task's component
 	streams   []string
-	// shed has, for each of the task's output streams, 1 plus the index of its shedding rule, or 0 if its tuples may not be shed. It
-	// selects their channel (channel.Shed).
+	// shed has an entry for each of the task's output streams: 1 plus the index of the stream's shedding rule, or 0 if its tuples may not
+	// be shed. The entry selects the channel for the stream's tuples (channel.Shed).
 	shed []int
 	// ack is the id of the task's stream __ack_ack, on which the border acks tuples on its behalf. It is 0 for a spout.
 	ack uint64
@@ -51,8 +51,9 @@ type task struct {
 type tasks struct {
 	all    []task
 	ackers []int32
-	// detours has the stand-in tasks of this site's detours, whose ids follow the ids of the plan's tasks. detourSite is this site's name
-	// if it has a detour, which lets its tuples pass the gateway to a local task, and otherwise "".
+	// detours has the stand-in tasks of this site's detours, whose ids follow the ids of the plan's tasks.
+	// detourSite is this site's name if the site has a detour, and otherwise "". Only that site may send tuples through the gateway to its
+	// own tasks.
 	detours    []detourTask
 	detourSite string
 	// spout is the task of topology.BorderID, in whose name the border starts the trees of incoming tuples. init is the id of its stream
@@ -96,8 +97,8 @@ func tasksOf(p multisite.Plan) *tasks {
 	return t
 }
 
-// detourTask is a stand-in to which workers send the tuples for the bolt's task task, so that they pass through the gateway. port names the
-// member on whose gateway port the stand-in is placed.
+// detourTask is a stand-in for one task of a local bolt. Workers send that task's tuples to the stand-in, so that the tuples pass through
+// the gateway. The field task is the bolt's real task, and port names the member on whose gateway port the stand-in is placed.
 type detourTask struct {
 	task int32
 	port string
@@ -170,8 +171,8 @@ type wireTuple struct {
 	region uint64
 }
 
-// uvarint decodes a number from the start of b. If there is none, rest is nil, and so it is for every later call. The
-// caller therefore needs to check only the last of several results.
+// uvarint decodes a number from the start of b, and returns the remaining bytes in rest. If b does not begin with a valid number, rest is
+// nil. A nil b gives a nil rest again, so a caller that decodes several numbers in a row needs to check only the last result.
 func uvarint(b []byte) (n uint64, rest []byte) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return uint64(b[0]), b[1:]

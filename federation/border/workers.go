@@ -38,7 +38,7 @@ type worker struct {
 
 // route says where to deliver a task's tuples.
 type route struct {
-	worker  *worker // nil unless a worker is known to run the task
+	worker  *worker // the worker that runs the task; nil if no worker is known to run it
 	blocked bool
 }
 
@@ -233,9 +233,9 @@ func (b *Border) writeFrames(ctx context.Context, w *worker) error {
 	return ctx.Err()
 }
 
-// flush starts writing the output of all workers. It writes up to two small outputs itself without blocking, which covers
-// the frames of a single tuple for its bolt and its acker, and wakes no thread. It leaves the rest to writeFrames. The
-// caller holds mu.
+// flush starts writing the pending output of all workers. It writes up to two small outputs itself, without blocking and without waking a
+// thread. That is enough for a single tuple, which has one frame for its bolt and one for its acker. Other outputs are left to the
+// goroutines that run writeFrames. The caller holds mu.
 func (b *Border) flush() {
 	tries := 2
 	for _, w := range b.workers {
