@@ -49,7 +49,9 @@ func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bo
 	switch {
 	case !at.InLastStep():
 		slide.Copied, next.Why = at.Version(), "the replicas have caught up, and commits wait for them before "+slide.Why
-	case at.Deputy == "" && slide.To == s.Home: // no standby could complete the slide for the home, so the decision is skipped
+	// The home is the slide's target and has no standby, so no other site could complete or undo the slide. The home therefore moves the
+	// tasks at once, without first storing a decision.
+	case at.Deputy == "" && slide.To == s.Home:
 		slide.Came, s.Plan.Placement.Bringing = came, &slide
 		return s.Plan.concluded(), due
 	default:
@@ -58,9 +60,9 @@ func (s Record) Next(views map[string]View, waited time.Duration) (Placement, bo
 	return s.Plan.keepRoutes(next), due
 }
 
-// standbyIsCurrent reports whether the home's standby cannot act on an older placement, given the standby's view. That holds if the standby
-// has the current placement, if it has refused or killed its site part, or if there is no standby. Otherwise the home and the standby could
-// each give one state a new primary.
+// standbyIsCurrent reports whether the home's standby is sure not to take over from an older placement, given the standby's view. That
+// holds if the standby has the current placement, if it has refused or killed its site part, or if there is no standby. Otherwise the home
+// and the standby could each give one state a new primary.
 func (s Record) standbyIsCurrent(theirs View) bool {
 	at := s.Plan.Placement
 	if p, held := theirs.Placements[s.ID]; held {
@@ -111,8 +113,9 @@ func (s Record) obstacle(views map[string]View, waited time.Duration) string {
 	return ""
 }
 
-// withStandby updates the standby of the first member that asks for another standby than the placement records, and reports whether the
-// result is to be stored. The standby becomes a member, so that it has the JAR before a failover needs it.
+// withStandby finds the first member whose requested standby site differs from the standby in the placement, and returns the placement with
+// the requested standby. It also reports whether that placement is to be stored. The standby becomes a member, so that it has the JAR
+// before a failover needs it.
 func (s Record) withStandby(next Placement, views map[string]View) (Placement, bool) {
 	for _, site := range next.Members {
 		standby := views[site].Terms.Standby

@@ -14,13 +14,14 @@ import (
 const (
 	maxStreams    = 200
 	maxFindings   = 20
-	maxCharacters = 500 // characters of each text in a Condition
+	maxCharacters = 500 // the most characters in each text of a Condition
 )
 
 // Condition is a member's report on the streams, windows and workers of its site part, from which operators get statistics and problems. It
 // is zero for a member that runs gust 0.5.0 or older.
 type Condition struct {
-	// Measured is set in every reported Condition, which tells a member with nothing to report from one whose release reports none.
+	// Measured is true in every Condition that a member reports. It distinguishes a member that has nothing to report from a member of an
+	// older release, which reports no Condition.
 	Measured bool `json:"measured,omitempty"`
 	// Clocks means that the member's gateway sends its current time on idle channels to event-time windows, so other sites' merges may wait
 	// for it.

@@ -17,8 +17,8 @@ import (
 type Cycle struct {
 	Bolts []string `json:"bolts"`
 	// Fed lists the cycle's bolts and all components upstream of them. While the cycle is full, borders withhold the acks of tuples for
-	// these components, to stop the spouts. It is empty unless each upstream spout has a topology.max.spout.pending, without which it would
-	// not stop.
+	// these components, to stop the spouts. Fed is empty if any upstream spout lacks a topology.max.spout.pending, because withheld acks
+	// would not stop that spout.
 	Fed []string `json:"fed,omitempty"`
 }
 

@@ -33,8 +33,9 @@ func (p Placement) concludes(other Placement) bool {
 	return p.Decided() && other.Brought == p.Bringing.Copied
 }
 
-// mayComplete reports whether the home may complete a decided slide. It waits briefly for all members, because the members that have the
-// decision can learn of its completion from each other if the home is lost.
+// mayComplete reports whether the home may complete a decided slide. The home's standby must have the decision. The home also waits briefly
+// until the other members have it, because only members with the decision can learn of the slide's completion from each other if the home
+// is lost.
 func (s Record) mayComplete(views map[string]View, waited time.Duration) bool {
 	at := s.Plan.Placement
 	late := slices.ContainsFunc(at.Members, func(site string) bool {
@@ -75,8 +76,8 @@ func (s Record) endSlideAsStandby(r Slide) Placement {
 	return ended
 }
 
-// carryDecision carries a decided slide over into the home's next placement. A slide stays decided while the home's standby is unreachable,
-// and other tasks, such as the standby's, may have to move meanwhile.
+// carryDecision copies a decided slide that is not complete yet into next, the home's next placement. That is needed because a slide stays
+// decided while the home's standby is unreachable, and other tasks, such as the standby's, may have to move meanwhile.
 func (p Plan) carryDecision(next Placement) (Placement, error) {
 	slide := *p.Placement.Bringing
 	slide.Sites = maps.Clone(slide.Sites)

@@ -123,10 +123,10 @@ func fedByOtherSites(hops []Hop) map[string]bool {
 	return follow(hops, first, func(h Hop) (string, string) { return h.From, h.To })
 }
 
-// follow returns the components in first, and all components that they reach through hops within a site. direction returns the start and
-// the end of a hop.
+// follow returns the components in first, and all components that they reach through hops within a site. The function direction says which
+// end of a hop is its start, so that the caller can follow the streams downstream or upstream.
 func follow(hops []Hop, first []string, direction func(Hop) (from, to string)) map[string]bool {
-	const root = "" // No component has this id, so it can serve as a common start that leads to all of first.
+	const root = "" // No component has the empty id, so it serves as an artificial root that leads to every starting component.
 	next := map[string][]string{root: first}
 	for _, h := range hops {
 		if !h.Crosses() {

@@ -13,8 +13,8 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// SiteAndComponent splits a text of the form MEMBER/COMPONENT into a member's name and a component's id. site is empty for any other text,
-// and if a component has exactly this name.
+// SiteAndComponent splits a text of the form MEMBER/COMPONENT into a member's name and a component's id. It returns an empty site and the
+// whole text if the text has another form, or is itself the id of a component.
 func (p Plan) SiteAndComponent(text string) (site, id string) {
 	site, id, ok := strings.Cut(text, "/")
 	if !ok || id == "" || !p.Placement.Has(site) || slices.ContainsFunc(p.Components, func(c Component) bool { return c.ID == text }) {
@@ -43,7 +43,7 @@ func (p Plan) ExecutorsIn(here string, tasks topology.Tasks, counts map[string]i
 // unset. An executor's tasks are consecutive, so a site whose tasks are not consecutive may get more executors than its count.
 func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topology.Executor {
 	all := topology.Executors(tasks, counts)
-	var begins []bool // by task id: whether an executor begins at the task
+	var begins []bool // by task id, whether an executor begins at that task
 	for key, count := range counts {
 		site, id := p.SiteAndComponent(key)
 		if site == "" || count <= 0 {

@@ -29,8 +29,8 @@ type Flow struct {
 	// Abandoned counts the received tuples that were given up unprocessed. Either bolts failed them gust.topology.border.failures times, or
 	// they had to be fetched again and the sending gateway had shed or lost their batch.
 	Abandoned int64 `json:"abandoned"`
-	// Earlier is set only in a site's flow to itself. Its keys are the ids of the topology's earlier versions whose tuples the site may
-	// still have. The values are the bytes of the tuples that fit no input of this version.
+	// Earlier lists the topology's earlier versions whose buffered tuples the site may still have. It maps each version's id to the bytes
+	// of its tuples that fit no input of the current version. It is set only in the Flow from a site to itself.
 	Earlier map[string]int64 `json:"earlier,omitempty"`
 	// Why says why buffered tuples cannot be sent, such as a broken connection or a full disk. It is empty if they flow.
 	Why string `json:"why,omitempty"`
@@ -51,8 +51,8 @@ type Part struct {
 	Site     string `json:"site"`
 	// Tasks is the number of the member's tasks by component.
 	Tasks map[string]int `json:"tasks"`
-	// Placement is the member's placement version, or empty while it has no site part. Flows are as the member reports them. Stale means
-	// that the member is unreachable, so both are out of date.
+	// Placement is the member's placement version, or empty while it has no site part. Flows has the member's traffic, as the member
+	// reports it. Stale means that the member is unreachable, so Placement and Flows are out of date.
 	Placement string `json:"placement"`
 	Flows     []Flow `json:"flows"`
 	Stale     bool   `json:"stale"`
@@ -75,9 +75,11 @@ type Part struct {
 	Copies map[int32]Replica `json:"copies,omitempty"`
 	// Awaits is the unreachable standby site for which the member's commits wait, or "" (Keeping.Awaits).
 	Awaits string `json:"awaits,omitempty"`
-	// These fields show the progress of a slide, and are set only in this site's own part. Bringing means that a slide is announced. Copied
-	// is the placement version that announced it, once it is in its synchronous phase. Brought is the version that announced the last
-	// completed slide. Why explains the placement's last change.
+	// These fields show the progress of a slide, and are set only in this site's own part.
+	// Bringing means that a slide is announced.
+	// Copied is set once that slide is in its synchronous phase, and is the placement version that announced the slide.
+	// Brought is the placement version that announced the last completed slide.
+	// Why explains the placement's last change.
 	Bringing bool   `json:"bringing,omitempty"`
 	Copied   string `json:"copied,omitempty"`
 	Brought  string `json:"brought,omitempty"`

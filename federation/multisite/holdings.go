@@ -16,8 +16,8 @@ import (
 
 // Holding lists the tasks of one component whose keyed state a site has, whether or not their topology runs.
 type Holding struct {
-	// Site has the data. For is empty if the data is on that site's supervisors. Otherwise the data is a replica in that site's gateway, of
-	// tasks that ran in site For.
+	// Site is the site that has the states' data. For is empty if the data is on that site's supervisors. Otherwise the data is a replica
+	// in that site's gateway, and For names the site in which the tasks ran.
 	Site string `json:"site"`
 	For  string `json:"for,omitempty"`
 	// Home, Topology and Component name the states' home site, topology name and stateapi.Name.Component. Tasks is the component's number
@@ -37,8 +37,8 @@ type Holding struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 }
 
-// Rival is a replica in a gateway whose history conflicts with the task's current state, according to its replica-set record. The current
-// state may not replace it.
+// Rival is a replica in a gateway whose history conflicts with the history in the replica-set record of the task's current state. The
+// current state must not overwrite that replica.
 type Rival struct {
 	State string        `json:"state"`
 	Stamp replica.Stamp `json:"stamp"`
@@ -93,9 +93,9 @@ func (h Holding) Has(home string, d stateapi.Definition) bool {
 	return ok && h.Home == home && h.Topology == d.Topology && h.Component == d.Component && h.Tasks == d.Tasks
 }
 
-// HoldingsFor selects the holdings in own that this site reports to a peer. They cover the states of the peer's topologies, and the
-// replicas kept for the peer. They also cover the present or removed states of which the peer keeps replicas according to theirs, its last
-// report.
+// HoldingsFor selects, from this site's holdings in own, the holdings that it reports to a peer. These are the states of the peer's
+// topologies, the replicas that this site keeps for the peer, and this site's present or removed states of which the peer keeps replicas.
+// theirs is the peer's last report, which shows the replicas that the peer keeps.
 func HoldingsFor(peer string, own, theirs []Holding) []Holding {
 	return slices.DeleteFunc(slices.Clone(own), func(h Holding) bool {
 		replicated := slices.ContainsFunc(theirs, func(t Holding) bool { return t.For == h.Site && t.Home == h.Home && t.Topology == h.Topology })
@@ -114,13 +114,13 @@ type Submission struct {
 	DropsChanged bool
 	// Sites returns the site of each task of a component, and nothing for a component that the topology lacks.
 	Sites func(component string) []string
-	// Regions has the sites of each regional component, like Placement.Regions. For a regional component, the function Sites gives only the
-	// number of tasks.
+	// Regions has the sites of each regional component, like Placement.Regions. For a regional component, only the length of the result of
+	// the function Sites matters, which is the number of tasks.
 	Regions map[string][]string
 }
 
-// Check refuses a submission that would start a task empty while its state lies in another site. The error is for the submitter. It wraps a
-// second error, which has the finding without the advice.
+// Check refuses a submission that would start a task empty while its state lies in another site. The error tells the submitter where the
+// state lies and what to do. It wraps a second error, which says only where the state lies.
 func (s Submission) Check(all []Holding) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return h.Removed || h.Home != s.Home || h.Topology != s.Topology })
 	for _, h := range all {
@@ -131,7 +131,8 @@ func (s Submission) Check(all []Holding) error {
 		if regional != h.Regional && len(sites) > 0 && !dropped && !h.isSupersededIn(all) {
 			return h.errOtherKind()
 		}
-		if regional || h.Regional { // Regional states need no check of their site: a new region begins empty, and a removed one keeps its states.
+		// A regional component's states may lie in any site: a new region begins empty, and a removed region keeps its states.
+		if regional || h.Regional {
 			continue
 		}
 		for i, site := range sites {
@@ -153,8 +154,9 @@ func (s Submission) Check(all []Holding) error {
 	return nil
 }
 
-// isSupersededIn reports whether h's component has both regional and divided states among all holdings, so that h's kind is no reason to
-// refuse a submit. The component has then run as the other kind since h was written, or h has lost its Regional mark in a restore.
+// isSupersededIn reports whether all has states of h's component that are of the other kind than h: regional if h is divided, or divided if
+// h is regional. A submit is then not refused because h is of the wrong kind. The component has either run as the other kind since h was
+// written, or h has lost its Regional mark in a restore.
 func (h Holding) isSupersededIn(all []Holding) bool {
 	return slices.ContainsFunc(all, func(other Holding) bool { return other.Component == h.Component && other.Regional != h.Regional })
 }
@@ -173,7 +175,7 @@ func (h Holding) errOtherKind() error {
 }
 
 // findsState reports whether a task would start from its existing state d in the site where it is to run. A replica in a gateway counts
-// only if no site's supervisors have the state, which would be newer.
+// only if no site has the state on its supervisors, because the supervisors' data would be newer than the replica.
 func (s Submission) findsState(all []Holding, d stateapi.Definition, site string, sameTasks bool) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return !h.Has(s.Home, d) })
 	if slices.ContainsFunc(all, func(h Holding) bool { return h.For == "" }) {

@@ -48,8 +48,8 @@ type Placement struct {
 	Displaced []Displacement `json:"displaced,omitempty"`
 	// Deputy is the standby of the home site, or empty.
 	Deputy string `json:"deputy,omitempty"`
-	// Came records, by task, its last arrival in a site with keyed state, which says from which replicas its states start. Standbys names,
-	// by member, the site that stores replicas of the member's states.
+	// Came has, by task, the last slide or failover that brought the task to a site together with its keyed state. The entry says from
+	// which replicas the task's states start. Standbys names, by member, the site that stores replicas of the member's states.
 	Came     map[int32]Arrival `json:"came,omitempty"`
 	Standbys map[string]string `json:"standbys,omitempty"`
 	// Bringing is the announced slide, which waits for its states to be replicated. Brought is the version that announced the last
@@ -202,8 +202,9 @@ func (w requestedSites) of(id string) []string {
 	return w[rest]
 }
 
-// Pinned returns a copy of conf whose gust.topology.sites keeps components where the argument sites has them, such as where they run now.
-// It skips a component that the plan lacks, or that is divided and has fewer tasks than sites. site is the conf of the home site.
+// Pinned returns a copy of conf whose gust.topology.sites places each component in the sites that the argument sites lists for it, such as
+// the sites in which it runs now. It skips a component that the plan lacks, and a divided component that has fewer tasks than sites. The
+// argument site is the conf of the home site.
 func (p Plan) Pinned(conf, site config.Conf, sites map[string][]string) (config.Conf, error) {
 	requested := maps.Clone(conf.Map(config.GustTopologySites))
 	for _, c := range p.Components {

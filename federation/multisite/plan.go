@@ -109,7 +109,7 @@ func (p Plan) Component(id string) (Component, error) {
 	return Component{}, fmt.Errorf("there is no %s; the components are %s", id, strings.Join(known, ", "))
 }
 
-// Those returns the ids of the user's components for which holds is true.
+// Those returns the ids of the user's components that satisfy the predicate holds.
 func (p Plan) Those(holds func(id string) bool) (ids []string) {
 	for _, c := range p.Components {
 		if c.placeable() && holds(c.ID) {
@@ -137,9 +137,9 @@ func (p Plan) TasksIn(site string) map[string]int {
 	return count
 }
 
-// Divide splits executors where their tasks change sites, and groups them by site, for the assignment of the site here. System executors
-// run here. The executors that the gateway plays are listed under the first other member, so that workers send their tuples to the gateway.
-// The result is empty if this site runs no user task.
+// Divide groups executors by site for the assignment that the local site (here) writes. It splits an executor whose tasks run in different
+// sites. System executors run in the local site, except for the executors that the gateway stands in for. These are listed under the first
+// other member, so that workers send their tuples to the gateway. The result is empty if this site runs no user task.
 func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
 	by, at := map[string][]topology.Executor{}, p.Placement
 	if !at.Runs(here) {

@@ -29,16 +29,16 @@ type View struct {
 	// that this site has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
-	// Drained tells the home that this site's workers have finished their tuples for an update. It has the number of the order that asked
-	// for that, for each admitted topology that is drained (Record.Drained).
+	// Drained tells the home that this site's workers have finished their tuples for an update. For each admitted topology that is drained,
+	// it has the number of the order that asked for the draining (Record.Drained).
 	Drained map[string]int64 `json:"drained,omitempty"`
 	// Inheriting lists the admitted topologies for which this site can pass buffers and keyed states on to a next version
 	// (Record.Inherits).
 	Inheriting []string `json:"inheriting,omitempty"`
 	// Troubles says, for each admitted topology whose new version is unhealthy in this site, what is wrong (Record.Trouble).
 	Troubles map[string]Trouble `json:"troubles,omitempty"`
-	// These maps cover all topologies of which both sites are members. They have the reporting site's placement, its traffic, the
-	// components that have keyed state there, and the status of its replication between sites.
+	// These maps have an entry for each topology of which both sites are members. Placements has the reporting site's placement, Flows its
+	// traffic, Keyed the components that have keyed state there, and Keeping the status of its replication between sites.
 	Placements map[string]Placement `json:"placements,omitempty"`
 	Flows      map[string][]Flow    `json:"flows,omitempty"`
 	Keyed      map[string][]string  `json:"keyed,omitempty"`
@@ -197,7 +197,7 @@ func Reconcile(here, peer string, records []Record, theirs View, mayGiveOrders b
 			step(Forget, s.ID, Order{})
 		case s.Ended:
 		case !offered && s.Order.Kill == nil:
-			// The home no longer offers the topology, so it has removed it. Kill the site part without a wait.
+			// The home no longer offers the topology, which means that the topology was removed there. Kill the site part without a wait.
 			end := endedFor(peer)
 			end.Replaced = slices.Contains(theirs.Replaced, s.ID)
 			step(Obey, s.ID, end)

@@ -53,8 +53,8 @@ type Record struct {
 	// Answered has the id and the result of the last slide request with an id (Slide.Request), so that a repeated request gets the same
 	// answer.
 	Answered *Answered `json:"answered,omitempty"`
-	// Drained is set once this site's workers have finished their tuples for an update. It is the Number of the order that asked for that
-	// (Order.Draining).
+	// Drained is set once this site's workers have finished their tuples for an update. It is the Number of the order that asked for the
+	// draining (Order.Draining).
 	Drained int64 `json:"drained,omitempty"`
 	// Judged is set in a member while the home has not yet decided whether an update has succeeded. The member watches its workers
 	// meanwhile, and Trouble is the fault that it has found.
@@ -78,8 +78,8 @@ type Record struct {
 	// Faults is set in a member, and has the problems that keep its workers from running.
 	Faults []Fault `json:"faults,omitempty"`
 	// Succession is set if the topology has replaced an earlier version, whose buffered tuples it takes over. Conversion is set in a member
-	// until it has fitted its keyed states to the new version. Inherits says that this site's Nimbus supports both, which a Nimbus up to
-	// gust 0.3.0 does not.
+	// until the member has converted its keyed states to the new version. Inherits says that this site's Nimbus can take over buffers and
+	// convert states, which a Nimbus up to gust 0.3.0 cannot.
 	Succession *Succession `json:"succession,omitempty"`
 	Conversion *Conversion `json:"conversion,omitempty"`
 	Inherits   bool        `json:"inherits,omitempty"`
@@ -164,7 +164,9 @@ func Shipped(stored, site config.Conf) config.Conf {
 		case key == config.GustStateStandbySubmitted, under(key, config.GustTopologySiteConf):
 		case key == config.GustStateStandby && stored.Bool(config.GustStateStandbySubmitted, false):
 			shipped[key] = value
-		case key == config.GustWorkerJavaFast && stored.Bool(key, false): // Only the home turns the fast path on by default.
+		// An enabled fast path for Java workers is always sent, even if the home's own conf enables it too. Only the home's Nimbus turns it
+		// on by default, so a member's workers would otherwise run without it.
+		case key == config.GustWorkerJavaFast && stored.Bool(key, false):
 			shipped[key] = value
 		case isOwn && config.IsSecret(key): // a secret key of the site's conf stays in the site, even if its value has changed since the submit
 		case isOwn && reflect.DeepEqual(own, value) &&

@@ -167,8 +167,8 @@ func (p Plan) checkBroadcast(in Input) error {
 		return fmt.Errorf("the regional bolt %s reads %s with the grouping %s, which chooses no region; only an all grouping can lead into regions, "+
 			"so add %[2]s to %[4]s, or remove %[1]s from it", in.To, in.From, in.Grouping, config.GustTopologyRegional)
 	}
-	// The stored topology fixes which streams are copied to regions. After a rollback, it may have to run in the sites of the newer
-	// version, and no longer fit them.
+	// Which streams the gateways copy to regions is fixed in the stored topology at its submit. After a rollback, the old stored topology
+	// may have to run in the newer version's sites, for which its broadcasts were not set up.
 	copied := slices.Contains(p.Broadcasts, Broadcast{From: in.From, Stream: in.Stream, To: in.To})
 	lacksCopies := !copied && len(p.Placement.Regions[in.To]) > 1
 	lacksGateway := copied && len(p.Placement.Members) == 1

@@ -87,8 +87,8 @@ func OwnKafkaSettings(submitted, site config.Conf) config.Conf {
 }
 
 // ConfAtHome returns a submitted conf with the home site's entry of gust.topology.site.conf applied. site is the home's own conf. The
-// result also records the replaced values, from which the other members' confs are computed. Each is a list that is empty if the key was
-// not set.
+// result also records the replaced values, from which the other members' confs are computed. Each replaced value is recorded as a list of
+// one element, or as an empty list if the key was not set.
 func ConfAtHome(submitted, site config.Conf) config.Conf {
 	common := config.Merge(submitted, nil)
 	delete(common, config.GustTopologySiteConfReplaced)
@@ -97,7 +97,9 @@ func ConfAtHome(submitted, site config.Conf) config.Conf {
 	}
 	entry := entryOf(config.Merge(site, common), site.String(config.GustSiteName, ""))
 	keys := entry.Keys()
-	if Wanted(config.Merge(site, common)) && site.Has(config.GustKafkaSpouts) { // The home's Kafka settings are added later, and must not reach other sites.
+	// The home's own Kafka settings are added to the conf later, and must not reach other sites. The submitted Kafka settings are therefore
+	// recorded as replaced.
+	if Wanted(config.Merge(site, common)) && site.Has(config.GustKafkaSpouts) {
 		keys = append(keys, config.GustKafkaSpouts)
 	}
 	replaced := map[string]any{}

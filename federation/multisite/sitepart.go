@@ -33,7 +33,8 @@ const (
 type SitePart struct {
 	// Conf is the topology's conf without the home's own settings, such as its addresses and secrets (Shipped).
 	Conf json.RawMessage `json:"conf"`
-	// The member must compute the same Plan, or the workers of the two sites would not understand each other.
+	// Plan is the topology's plan as the home has computed it. The member must compute the same plan, or the workers of the two sites would
+	// not understand each other.
 	Plan   Plan `json:"plan"`
 	Active bool `json:"active"`
 	// Judged means that the topology is a new version, and the home has not yet decided whether the update has succeeded. The member then
@@ -111,8 +112,8 @@ type Delivery struct {
 	ID    string         `json:"id"`
 	Share string         `json:"share"`
 	Files map[int]string `json:"files"`
-	// Staged has the location of the site part's JSON, in place of Share, if the version is only to be staged. An older Nimbus therefore
-	// refuses that version instead of running it.
+	// Staged has the location of the site part's JSON if the version is only to be staged, and Share is then empty. An older Nimbus, which
+	// does not know Staged, therefore refuses the delivery instead of running the version.
 	Staged string `json:"staged,omitempty"`
 	// Over ends the delivery. Nimbus then admits nothing, and only removes the uploaded files from its inbox.
 	Over bool `json:"over,omitempty"`

@@ -47,7 +47,7 @@ type Slide struct {
 	Away   []string          `json:"-"`
 	Copies map[int32]Replica `json:"-"`
 	// NoRoom is set by the Nimbus of the home's standby if its quota of workers does not let it take over the home's tasks. The standby
-	// then still ends a slide that the home has begun.
+	// then takes over no task, but still completes or undoes a slide that the home has begun.
 	NoRoom bool `json:"-"`
 }
 
@@ -195,8 +195,9 @@ func (s Record) Follow(here, peer string, theirs Placement) (Placement, bool) {
 		}
 		return theirs, true
 	}
-	// This site is the home, and adopts a takeover. It may have added a member or assigned a task without the standby's knowledge. That
-	// member may have buffered tuples by now, so the home merges its own Members and Had into a new version.
+	// This site is the home, and adopts its standby's takeover. Before the takeover, the home may have added a member or given a site a
+	// task without the standby's knowledge. That site may have buffered tuples by now, so the home adds its own lists of members and of
+	// former tasks (Members and Had) to the takeover, in a new version.
 	next, changed := s.Plan.keepStates(theirs)
 	next.Members = ours.Members
 	next.Had = s.Plan.hadWith(next)

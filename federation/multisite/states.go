@@ -46,8 +46,8 @@ func ReplicationModeOf(conf config.Conf) ReplicationMode {
 // has the empty version.
 type Arrival struct {
 	Version string `json:"version"`
-	// Of is the placement epoch from whose replicas the task's states start. Each state that States lists must have a replica. Any other
-	// state starts empty if it has no replica.
+	// Of is the earlier placement epoch whose replicas the task's states start from. States lists the states that must have a replica of
+	// that epoch. Any other state starts empty if it has no replica.
 	Of     string   `json:"of,omitempty"`
 	States []string `json:"states,omitempty"`
 }
@@ -68,12 +68,13 @@ type AnnouncedSlide struct {
 // Replica is the status of a site's replicas of one task's states, in the placement epoch that Tenure names.
 type Replica struct {
 	Tenure string `json:"tenure,omitempty"`
-	// States has the sorted stateapi.Name.Component of each replica. Whole means that each was in sync at most BehindMs milliseconds ago.
+	// States has the sorted names (stateapi.Name.Component) of the task's states that have a replica. Whole means that each of these
+	// replicas was in sync at most BehindMs milliseconds ago.
 	States   []string `json:"states"`
 	Whole    bool     `json:"whole"`
 	BehindMs int64    `json:"behind_ms"`
-	// Promised is the version of the announced slide's placement under which the replicas were in sync. If it is the version of the
-	// synchronous phase, the replicas have every commit that the primary answers.
+	// Promised is the placement version, during an announced slide, under which the replicas were in sync. If that version has the slide in
+	// its synchronous phase, the replicas have every commit that the primary has answered.
 	Promised string `json:"promised,omitempty"`
 	// Why is the reason why a replica cannot be stored. Rivals are the stored replicas whose histories conflict with the task's current
 	// states, which therefore may not replace them.

@@ -165,9 +165,9 @@ func (p Plan) tasksOf(site string) map[int32]string {
 	return tasks
 }
 
-// takeTasks removes the tasks of a reported executor e from free, the tasks that no executor has claimed yet. It reports whether all were
-// there and belong to one component. It removes the tasks that it has visited even if it fails, which bounds the work for any list of
-// executors.
+// takeTasks checks one executor e that another site has reported, and removes its tasks from free, the tasks that no executor has claimed
+// yet. It reports whether all of e's tasks were in free and belong to one component. It removes the tasks that it has visited even if the
+// check fails, which bounds the work for any list of executors.
 func takeTasks(free map[int32]string, e [2]int32) bool {
 	component := free[e[0]]
 	for task := e[0]; task <= e[1] && component != "" && free[task] == component; task++ {

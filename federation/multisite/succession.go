@@ -145,8 +145,9 @@ func (w Wiring) Renamed(names map[string]string) Wiring {
 	return w
 }
 
-// Continuation returns the edge that takes the tuples of an edge of an earlier version, or why there is none. With regroup, a tuple's task
-// follows from its keys. Otherwise it follows from the index of its old task.
+// Continuation returns the edge of this version that takes over the buffered tuples of an earlier version's edge, or an error that says why
+// no edge can. If regroup is true, each tuple's key fields choose its new task. Otherwise the new task follows from the index of the
+// tuple's old task.
 func (w Wiring) Continuation(old Edge) (next Edge, regroup bool, _ error) {
 	i := slices.IndexFunc(w.Edges, func(e Edge) bool { return e.From.ID == old.From.ID && e.To.ID == old.To.ID && e.Stream == old.Stream })
 	if i < 0 {
@@ -165,8 +166,8 @@ func (w Wiring) Continuation(old Edge) (next Edge, regroup bool, _ error) {
 	return next, false, fmt.Errorf("%s has another grouping or number of tasks, and a gateway cannot apply the grouping %s", old.To.ID, next.Grouping)
 }
 
-// Misfit returns an error if w lacks an edge for tuples that gateways may have buffered for the version old, whose placement is at. renamed
-// maps the names of old's components to their names in w.
+// Misfit returns an error if the wiring w has no edge for tuples that gateways may have buffered for an earlier version. old is that
+// version's wiring, and at is its placement. renamed maps the names of old's components to their names in w.
 func (w Wiring) Misfit(old Wiring, at Placement, renamed map[string]string) error {
 	for i, e := range old.Renamed(renamed).Edges {
 		buffered := at.Crosses(old.Edges[i].From.ID, old.Edges[i].To.ID) || at.After(Placement{})
@@ -213,8 +214,9 @@ func (s *Succession) Check(isVersion func(id string) bool) error {
 	return nil
 }
 
-// Inheriting returns the first placement of a new version, given the members that may still have buffered tuples of the previous version's
-// plan old. These sites stay members, and may send the tuples of the components that they have run. renamed has the components' new names.
+// Inheriting returns the first placement of a new version that takes over the previous version's buffers. old is the previous version's
+// plan, and members lists the sites that may still have its buffered tuples. These sites stay members, and may send the tuples of the
+// components that they have run. renamed has the components' new names.
 func (p Plan) Inheriting(old Plan, members []string, renamed map[string]string) Placement {
 	next := p.Placement
 	next.Number++

@@ -10,8 +10,8 @@ import (
 	"slices"
 )
 
-// strandedTasks returns the tasks that would lose their keyed state under the takeover theirs, because it neither leaves them in place nor
-// starts them from their replicas. Each result's field from is the task's site in this plan.
+// strandedTasks returns the tasks that would lose their keyed state under theirs, the placement of a takeover, because the takeover neither
+// leaves them in place nor starts them from their replicas. The field from of each result is the task's site in this plan.
 func (p Plan) strandedTasks(theirs Placement) (all []move) {
 	ours := p.Placement
 	for _, c := range p.Components {
@@ -27,9 +27,10 @@ func (p Plan) strandedTasks(theirs Placement) (all []move) {
 	return all
 }
 
-// wouldLoseState reports whether a member must refuse a takeover that would lose keyed state. If the takeover builds on changes of the home
-// that the member has missed, the member can check only its own tasks. None of its own tasks can have left with its state, unless a slide
-// had reached its synchronous phase.
+// wouldLoseState reports whether a member must refuse a takeover because it would lose keyed state. If the takeover builds on changes of
+// the home that the member has missed, a task may have moved safely in these changes, so the member checks only its own tasks. These tasks
+// cannot have moved with their states unless a slide of them had reached its synchronous phase, and the tasks of that slide are not checked
+// either.
 func (p Plan) wouldLoseState(here string, theirs Placement) bool {
 	ours := p.Placement
 	return slices.ContainsFunc(p.strandedTasks(theirs), func(m move) bool {
@@ -38,8 +39,8 @@ func (p Plan) wouldLoseState(here string, theirs Placement) bool {
 	})
 }
 
-// keepStates lets the home correct the takeover theirs, by putting the tasks that would lose their keyed state back where the home has
-// them. The home's standby may have missed their last move while the two sites could not reach each other.
+// keepStates lets the home correct theirs, the placement of a takeover, by putting the tasks that would lose their keyed state back where
+// the home has them. The home's standby may have missed the last move of these tasks while the two sites could not reach each other.
 func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 	stranded := p.strandedTasks(theirs)
 	if stranded == nil {
@@ -64,9 +65,10 @@ func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
 	return next, true
 }
 
-// WithoutLostHome returns the placement by which the site here stops replicating to the home whose tasks it has taken over, and whether the
-// placement is to be stored. configuredStandby is gust.site.standby in the site here. Only the home assigns standbys, so commits would
-// otherwise wait until the home returns. The caller must have found the home unreachable.
+// WithoutLostHome is for a standby that has taken over the home's tasks, and still replicates its own states to the lost home. It returns
+// the placement that ends this replication, and whether the placement is to be stored. Commits would otherwise wait until the home returns,
+// because normally only the home assigns standbys. configuredStandby is gust.site.standby in the local site (here). The caller must have
+// found the home unreachable.
 func (s Record) WithoutLostHome(here, configuredStandby string) (Placement, bool) {
 	at := s.Plan.Placement
 	tookOver := here == at.Deputy && at.Term > 0 && at.Bringing == nil && !at.hasMovable(s.Home)
