@@ -33,7 +33,7 @@ import (
 const (
 	// auditsAtOnce is how many tasks are compared with their records at the same time.
 	auditsAtOnce = 16
-	// disputePause is the wait before a state whose data no record accounts for is audited again.
+	// disputePause is the wait before the next audit of a state that is unchecked, or whose data no record accounts for.
 	disputePause = 5 * time.Second
 	// surveyPause is the time between two audits of all states.
 	surveyPause = time.Hour

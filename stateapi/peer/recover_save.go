@@ -98,7 +98,7 @@ func (t *task) reportRecovery(ctx context.Context, c replica.Config) <-chan time
 	loading := t.isLoading()
 	t.mu.Unlock()
 	switch left := quickSave - time.Since(s.began); {
-	// Each commit runs reportRecovery, so the report that the state is on disk is repeated only after reportPause.
+	// Each commit can cause a call of reportRecovery, so the report that the state is on disk is repeated only after reportPause.
 	case s.done && t.reported == c.Epoch && time.Since(t.reportedAt) < reportPause:
 		return time.After(reportPause)
 	case s.done:

@@ -120,7 +120,8 @@ type View struct {
 	Claims []Claim // the claims on this task
 	Fetch  string  // the site whose remote replica fills the state if the state begins now, or ""
 
-	// StandIn is set if no task uses the state, and Home is instead a supervisor that Nimbus has chosen. The state then never begins empty.
+	// StandIn is set if no task uses the state, and Home is instead a supervisor that Nimbus has chosen. The state moves there only
+	// if it can be recovered there.
 	StandIn bool
 
 	disputed bool // a supervisor claims a history that the record does not account for
