@@ -22,7 +22,7 @@ const lostSiteID = "sites-lost"
 
 func lostSiteRow() report.Row {
 	return report.Row{
-		ID: lostSiteID, Title: "site killed until its bolt counts in the standby, on 1 million keys from the copy there, less a JVM's start", Gust: lostSiteID,
+		ID: lostSiteID, Title: "from the kill of a site until its Java bolt with 1 million keys counts again in the standby site", Gust: lostSiteID,
 		Unit: report.Seconds, Factor: 10, Target: "under 10 s",
 	}
 }
@@ -37,7 +37,7 @@ func measureLostSite(ctx context.Context, r *Run) error {
 }
 
 func (r *Run) loseSite(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	ctx, cancel := context.WithTimeout(ctx, stepLimit+3*archiveLimit)
 	defer cancel()
 	confs, err := r.Site.PeerConfs("home", "lost", "spare")
 	if err != nil {
@@ -52,8 +52,7 @@ func (r *Run) loseSite(ctx context.Context) (err error) {
 		}
 	}()
 	for name, conf := range confs {
-		// Making three archives would compete with what is measured.
-		c, err := r.Site.NewCluster(rig.Three, name, rig.Shape{Slots: 1, Conf: append(conf, "gust.worker.cds.enabled: false")})
+		c, err := r.Site.NewCluster(rig.Three, name, rig.Shape{Slots: 1, Conf: conf, FastPath: true})
 		if err != nil {
 			return err
 		}
@@ -62,6 +61,11 @@ func (r *Run) loseSite(ctx context.Context) (err error) {
 			return err
 		}
 		if _, err := c.StartGateway(ctx); err != nil {
+			return err
+		}
+	}
+	for _, c := range all {
+		if err := awaitArchive(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -77,12 +81,7 @@ func (r *Run) timeTakeover(ctx context.Context, home *rig.Cluster, lose func() e
 	if err != nil {
 		return err
 	}
-	spout, err := home.AwaitAck(ctx, name+"/spout", time.Time{})
-	if err != nil {
-		return err
-	}
-	started, err := rig.StartedAt(spout.PID)
-	if err != nil {
+	if _, err := home.AwaitAck(ctx, name+"/spout", time.Time{}); err != nil {
 		return err
 	}
 	if _, err := home.AwaitAck(ctx, name+"/"+countID, time.Time{}); err != nil { // a bolt's ledger has what it executed
@@ -100,11 +99,13 @@ func (r *Run) timeTakeover(ctx context.Context, home *rig.Cluster, lose func() e
 		return err
 	}
 	launched, err := rig.StartedAt(bolt.PID)
-	took, jvm := bolt.First.Sub(began), spout.Opened.Sub(started)
-	r.Samples.AddTime(id, took-jvm)
-	r.Say("%s: %.1f s in all, the worker is launched after %.1f s; a JVM's start is %.1f s", id, took.Seconds(), launched.Sub(began).Seconds(), jvm.Seconds())
-	r.note(id, "a run took %.1f s with the JVM's start, taken as the %.1f s from the exec of the spout's worker to its open", took.Seconds(), jvm.Seconds())
-	return err
+	if err != nil {
+		return err
+	}
+	took := bolt.First.Sub(began)
+	r.Samples.AddTime(id, took)
+	r.Say("%s: the bolt counts again after %.1f s, and its worker was launched after %.1f s", id, took.Seconds(), launched.Sub(began).Seconds())
+	return nil
 }
 
 // awaitCopy returns when a standby has a whole copy, and the bolt has committed since it filled its state: its senders' buffer is shorter than it was.
