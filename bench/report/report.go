@@ -58,7 +58,9 @@ func (r Report) Markdown(out io.Writer) error {
 			fmt.Fprintf(&text, "\n%s: %s.\n", res.Title, res.Note)
 		}
 	}
-	fmt.Fprintf(&text, "\nA cell is the median, then the lowest and the highest of so many runs. The whole took %s.\n", r.Took.Round(time.Second))
+	text.WriteString("\nA cell is the median, then the lowest and the highest of so many runs. A ratio divides the medians. Its range covers the\n" +
+		"ratios of the samples of each turn, or of all pairs of samples where the sides have different numbers of them.\n")
+	fmt.Fprintf(&text, "The whole took %s.\n", r.Took.Round(time.Second))
 	_, err := io.WriteString(out, text.String())
 	return err
 }

@@ -64,6 +64,27 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestRatioHasItsRange(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		unit    Unit
+		samples Samples
+		want    string
+	}{
+		"OneSample":        {PerSecond, Samples{"s": {10}, "g": {30}}, "3.0 times"},
+		"TurnsArePaired":   {PerSecond, Samples{"s": {10, 20, 40}, "g": {30, 80, 200}}, "4.0 times (3.0 to 5.0)"},
+		"DifferentNumbers": {Seconds, Samples{"s": {10, 20}, "g": {8, 9, 10}}, "0.60 (0.40 to 1.00)"},
+		"SamplesOfZero":    {Cores, Samples{"s": {0, 1, 1}, "g": {0.5, 0, 0.5}}, "0.50 (0.00 to 0.50)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if got := judge(Row{Stock: "s", Gust: "g", Unit: tc.unit}, tc.samples, "").ratio(); got != tc.want {
+				t.Errorf("the ratio is %q, want %q", got, tc.want)
+			}
+		})
+	}
+}
+
 func TestMarkdown(t *testing.T) {
 	t.Parallel()
 	rows := []Row{
@@ -77,7 +98,7 @@ func TestMarkdown(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"| start | 5.00 s (4.00 s to 6.00 s, 3) | 50 ms (1) | 1/100.0 | at most 1/10 | yes |",
+		"| start | 5.00 s (4.00 s to 6.00 s, 3) | 50 ms (1) | 1/100.0 (1/120.0 to 1/80.0) | at most 1/10 | yes |",
 		"| twin | 5.00 s (4.00 s to 6.00 s, 3) | - | - | at most 0.4 | not measured |",
 		"| pipe | child alone: 1000/s (1) | 1500/s (1) | 1.50 times | printed | - |",
 		"twin: nothing to measure.",

@@ -69,10 +69,12 @@ type Result struct {
 	Row
 	StockMedian, GustMedian float64
 	// Ratio is gust's median over stock's.
-	Ratio    float64
-	Reached  bool
-	Measured bool
-	Note     string
+	Ratio float64
+	// SampleRatios are the ratios of single samples, which give Ratio its range.
+	SampleRatios []float64
+	Reached      bool
+	Measured     bool
+	Note         string
 }
 
 // judge compares a row's medians with its target.
@@ -87,6 +89,7 @@ func judge(row Row, samples Samples, note string) Result {
 	value := r.GustMedian
 	if row.Stock != "" {
 		r.Ratio = r.GustMedian / r.StockMedian
+		r.SampleRatios = sampleRatios(gust, stock)
 		if !row.Alone {
 			value = r.Ratio
 		}
@@ -98,19 +101,47 @@ func judge(row Row, samples Samples, note string) Result {
 	return r
 }
 
-// ratio is a ratio for people: a fraction for what should be small.
+// sampleRatios divides each of gust's samples by the baseline's sample of the same turn. If the sides have different numbers of samples,
+// they have not taken turns, and it divides by each of the baseline's samples. It leaves out a baseline of 0.
+func sampleRatios(gust, baseline []float64) (ratios []float64) {
+	for turn, sample := range gust {
+		divisors := baseline
+		if len(gust) == len(baseline) {
+			divisors = baseline[turn : turn+1]
+		}
+		for _, divisor := range divisors {
+			if divisor != 0 {
+				ratios = append(ratios, sample/divisor)
+			}
+		}
+	}
+	return ratios
+}
+
+// ratio returns the ratio for people, with its range if there are several samples.
 func (r Result) ratio() string {
-	switch {
-	case !r.Measured || r.Stock == "":
+	if !r.Measured || r.Stock == "" {
 		return "-"
-	case r.Unit == PerSecond && r.Ratio < 2:
-		return fmt.Sprintf("%.2f times", r.Ratio)
-	case r.Unit == PerSecond:
-		return fmt.Sprintf("%.1f times", r.Ratio)
-	case r.Ratio >= 0.3:
-		return fmt.Sprintf("%.2f", r.Ratio)
+	}
+	text := r.formatRatio(r.Ratio)
+	if r.Unit == PerSecond {
+		text += " times"
+	}
+	if len(r.SampleRatios) < 2 {
+		return text
+	}
+	return fmt.Sprintf("%s (%s to %s)", text, r.formatRatio(slices.Min(r.SampleRatios)), r.formatRatio(slices.Max(r.SampleRatios)))
+}
+
+// formatRatio writes a ratio as a number, or as a fraction if the row's figure should be small and the ratio is small too.
+func (r Result) formatRatio(ratio float64) string {
+	switch {
+	case r.Unit == PerSecond && ratio >= 2:
+		return fmt.Sprintf("%.1f", ratio)
+	case r.Unit == PerSecond, ratio >= 0.3, ratio <= 0:
+		return fmt.Sprintf("%.2f", ratio)
 	default:
-		return fmt.Sprintf("1/%.1f", 1/r.Ratio)
+		return fmt.Sprintf("1/%.1f", 1/ratio)
 	}
 }
 
