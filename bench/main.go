@@ -23,6 +23,16 @@ import (
 
 func main() { os.Exit(execute(os.Args[1:])) }
 
+// readmeID selects the rows behind the README's table and its three headline figures.
+const readmeID = "readme"
+
+func readmeRows() []string {
+	return []string{
+		"fast-count", "fast-count-tuned", "fast-count-kept", "memory", "start", "jar", "worker-kill", "update-jar-storm", "python-json",
+		"sites-lost", "fields-memory-map", "outage-jar", "outage-jar-one", "outage-jar-one-small",
+	}
+}
+
 type options struct {
 	rows string
 	reps int
@@ -45,13 +55,14 @@ type options struct {
 func execute(args []string) int {
 	var o options
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
-	flags.StringVar(&o.rows, "rows", "", "comma-separated rows or groups of them (--list names both); default all")
+	flags.StringVar(&o.rows, "rows", "", "comma-separated rows or groups of them (--list names both), or readme for the README's figures; default all")
 	flags.IntVar(&o.reps, "reps", 5, "samples of each row on each side, unless another option or the row's method fixes their number")
-	flags.IntVar(&o.long, "long-reps", 1, "samples of failover and leader-killed, and of Storm's side of failover-young and update-jar-storm")
-	flags.IntVar(&o.work, "worker-reps", 3, "samples of the groups go-worker, state-bolts, moves, dataflow and postgres, "+
+	flags.IntVar(&o.long, "long-reps", 1, "samples of failover, leader-killed, recovery-1* and recovery-8, "+
+		"and of Storm's side of failover-young and update-jar-storm")
+	flags.IntVar(&o.work, "worker-reps", 3, "samples of the groups go-worker, state-bolts, moves, dataflow, outages and postgres, "+
 		"of fields-replica-20, fields-memory-*, fields-scan-* and fields-10m, and of gust's side of update-*")
-	flags.DurationVar(&o.warm, "warm-up", 20*time.Second, "warm-up of Flink, go-worker, state-bolts and fields-replica-20; "+
-		"the rates of fast and the other rates of fields get at least 30s")
+	flags.DurationVar(&o.warm, "warm-up", 20*time.Second, "warm-up of Flink, go-worker and state-bolts; "+
+		"the rates of fast and fields get this or 30s, whichever is longer, and up to 90s more until they are steady")
 	flags.Float64Var(&o.flow, "flow-scale", 1, "multiplies the fewest events of a dataflow's sample")
 	flags.Int64Var(&o.size, "large-mb", 6000, "megabytes of keys and values in the rows about a large state")
 	flags.Int64Var(&o.sick, "sick-mib", 512, "mebibytes of keys and values in the rows about a sick machine")
@@ -88,6 +99,7 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 				fmt.Fprintf(out, "  %-20s %s (%s)\n", row.ID, row.Title, row.Target)
 			}
 		}
+		fmt.Fprintf(out, "%s: %s\n", readmeID, strings.Join(readmeRows(), ", "))
 		return nil
 	}
 	if o.side != "" && o.side != "stock" && o.side != "gust" {
@@ -162,10 +174,10 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	return errors.Join(faults...)
 }
 
-// choose gives the ids of the rows that are asked for, by their own ids or by their group's. Where a row and a group share one it is
-// the row.
+// choose gives the ids of the rows that are asked for, by their own ids, by their group's or by readmeID. Where a row and a group
+// share an id, it selects the row.
 func choose(groups []measure.Group, list string) (map[string]bool, error) {
-	wanted, members := map[string]bool{}, map[string][]string{}
+	wanted, members := map[string]bool{}, map[string][]string{readmeID: readmeRows()}
 	var known []string
 	for _, g := range groups {
 		for _, row := range g.Rows {

@@ -20,7 +20,11 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
-const fastMain = "org.gust.compat.BenchFast"
+const (
+	fastMain = "org.gust.compat.BenchFast"
+	// idleJob has no rate, because its spout stops emitting.
+	idleJob = "fast-idle"
+)
 
 // fastJob is a topology that runs on Storm's worker and on the fast path. ledger names the component whose tasks count.
 type fastJob struct {
@@ -40,7 +44,7 @@ func fastJobs() []fastJob {
 		{id: "fast-trident", main: "org.gust.compat.BenchTrident", ledger: countID, conf: []string{"bench.words=10000", "topology.max.spout.pending=4"}},
 		{id: "fast-kafka", main: fastMain, ledger: "sum", conf: []string{atTheEnd}},
 		{id: "fast-quiet", main: fastMain, ledger: "spout", conf: []string{many, "bench.rate=1000"}},
-		{id: "fast-idle", main: fastMain, ledger: "spout", conf: []string{many, "bench.rate=-1"}},
+		{id: idleJob, main: fastMain, ledger: "spout", conf: []string{many, "bench.rate=-1"}},
 		{id: "fast-heavy", main: fastMain, ledger: "spout", conf: []string{"bench.rounds=400000"}},
 	}
 }
@@ -59,8 +63,12 @@ func fastPath() Group {
 			Beside: "tuned", Unit: report.PerSecond, Target: "printed",
 		}
 	}
+	kept := report.Row{
+		ID: "fast-count-kept", Title: "the same with its HashMap kept on disk and in the default replica, against Storm's worker",
+		Stock: "fast-count stock", Gust: "fast-count " + replicatedSide, Unit: report.PerSecond, Factor: 1, Target: "no slower",
+	}
 	return Group{ID: "fast", Name: "the Java fast path", Measure: measureFastPath, Rows: []report.Row{
-		rate("fast-count", "acked word count in one Java worker, sentences", 6), tuned("fast-count"),
+		rate("fast-count", "acked word count in one Java worker, sentences", 6), tuned("fast-count"), kept,
 		rate("fast-json", "acked JSON parse and count in one Java worker", 6),
 		rate("fast-workers", "acked word count in two Java workers", 3),
 		rate("fast-unacked", "word count without acks, words", 1.5),
@@ -69,7 +77,7 @@ func fastPath() Group {
 		row("fast-quiet", "-cpu", "26 executors at 1,000 tuples a second", report.Cores, 1.0/8, "at most 1/8"),
 		row("fast-quiet", "-median", "their median latency", report.Seconds, 0.1, "at most 1/10"),
 		row("fast-quiet", "-p99", "their 99th percentile", report.Seconds, 1, "no worse"),
-		row("fast-idle", "-cpu", "26 idle executors", report.Cores, 0.2, "at most 1/5"),
+		row(idleJob, "-cpu", "26 idle executors", report.Cores, 0.2, "at most 1/5"),
 		rate("fast-heavy", "a bolt that computes for about 1 ms a tuple", 1),
 	}}
 }

@@ -18,7 +18,6 @@ import (
 
 const (
 	fastPathOn = "gust.worker.java.fast=true"
-	fastWarmUp = 30 * time.Second
 	// fastThaw lets a worker's timers catch up after it was frozen.
 	fastThaw   = 500 * time.Millisecond
 	fastSample = 4 * time.Second
@@ -38,9 +37,9 @@ func (s *workerSide) signal(signal syscall.Signal) (err error) {
 	return err
 }
 
-// fastDuration returns how long each side runs.
+// fastDuration returns how long a side runs at most.
 func (r *Run) fastDuration() time.Duration {
-	return max(r.WarmUp, fastWarmUp) + time.Duration(r.Reps)*(fastThaw+fastSample)
+	return r.shortestWarmUp() + maxExtraWarmUp + time.Duration(r.Reps)*(fastThaw+fastSample)
 }
 
 func (r *Run) sidesOf(job fastJob) (sides []*workerSide) {
@@ -55,6 +54,9 @@ func (r *Run) sidesOf(job fastJob) (sides []*workerSide) {
 	}
 	if !r.skips(rig.Gust) {
 		sides = append(sides, &workerSide{name: "fast", conf: []string{fastPathOn}})
+	}
+	if !r.skips(rig.Gust) && r.Wanted[job.id+"-kept"] {
+		sides = append(sides, &workerSide{name: replicatedSide, conf: keptConf()})
 	}
 	return sides
 }
@@ -138,8 +140,16 @@ func (r *Run) warmUpSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 		return err
 	}
 	all, err := c.Workers()
+	if err != nil {
+		return err
+	}
 	side.pids = slices.DeleteFunc(all, func(pid int) bool { return slices.Contains(others, pid) })
-	return errors.Join(err, pause(ctx, max(r.WarmUp, fastWarmUp)), side.signal(syscall.SIGSTOP))
+	if job.id == idleJob {
+		err = pause(ctx, r.shortestWarmUp())
+	} else {
+		err = r.warmUp(ctx, c, side.name, job.ledger, job.id, side.name)
+	}
+	return errors.Join(err, side.signal(syscall.SIGSTOP))
 }
 
 func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
@@ -156,7 +166,7 @@ func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 	}
 	cores := (after - before).Seconds() / to.Sub(from).Seconds()
 	r.Samples.Add(job.id+"-cpu "+side.name, cores)
-	if job.id == "fast-idle" {
+	if job.id == idleJob {
 		return nil
 	}
 	rate, took, err := rateOfTasks(c, side.name, job.ledger, from, to)

@@ -66,14 +66,18 @@ func shapeRows() (rows []report.Row) {
 	})
 }
 
-// sidesOfRows returns the sides of a job that the wanted rows compare. Those with field state have the configuration that gust explain advises.
+// keptConf returns the settings of a side with field state, as gust explain advises them.
+func keptConf() []string {
+	return []string{fastPathOn, keepFields, fmt.Sprint("gust.state.fields.max.waiting=", fieldstate.AdvisedWaiting)}
+}
+
+// sidesOfRows returns the sides of a job that the wanted rows compare.
 func (r *Run) sidesOfRows(job string) (sides []*workerSide) {
-	advised := fmt.Sprint("gust.state.fields.max.waiting=", fieldstate.AdvisedWaiting)
 	for _, side := range []*workerSide{
 		{name: "fast", conf: []string{fastPathOn}},
 		{name: "stock"},
-		{name: "kept", conf: []string{fastPathOn, keepFields, advised, "gust.state.copies=0"}},
-		{name: replicatedSide, conf: []string{fastPathOn, keepFields, advised}},
+		{name: "kept", conf: append(keptConf(), "gust.state.copies=0")},
+		{name: replicatedSide, conf: keptConf()},
 	} {
 		series := job + " " + side.name
 		compared := slices.ContainsFunc(shapeRows(), func(row report.Row) bool {

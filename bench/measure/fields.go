@@ -71,21 +71,24 @@ func (r *Run) withFields(ctx context.Context, hosts int, component string, conf 
 	})
 }
 
-// fieldLedger returns a component's ledger after the warm-up and one span, and the start of that span.
-func (r *Run) fieldLedger(ctx context.Context, hosts int, component string, conf ...string) (l rig.Ledger, from time.Time, err error) {
-	err = r.withFields(ctx, hosts, component, conf, func(c *rig.Cluster, _ rig.Stamp) error {
-		from = time.Now().Add(r.WarmUp)
-		if err := pause(ctx, r.WarmUp+span); err != nil {
+// fieldRate runs one side of a row on a new cluster, and returns the spout's rate in one span after the warm-up.
+func (r *Run) fieldRate(ctx context.Context, row, side string, hosts int, conf []string) (rate float64, err error) {
+	err = r.withFields(ctx, hosts, spoutID, conf, func(c *rig.Cluster, _ rig.Stamp) error {
+		if err := r.warmUp(ctx, c, "fields", spoutID, row, side); err != nil {
 			return err
 		}
-		ledgers, err := c.Ledgers("fields", component)
-		if err != nil || len(ledgers) != 1 {
-			return errors.Join(err, fmt.Errorf("%s has started %d times", component, len(ledgers)))
+		from := time.Now()
+		if err := pause(ctx, span); err != nil {
+			return err
 		}
-		l = ledgers[0]
-		return nil
+		ledgers, err := c.Ledgers("fields", spoutID)
+		if err != nil || len(ledgers) != 1 {
+			return errors.Join(err, fmt.Errorf("the spout has started %d times", len(ledgers)))
+		}
+		rate, err = ledgers[0].Rate(from, from.Add(span))
+		return err
 	})
-	return l, from, err
+	return rate, err
 }
 
 func (r *Run) fieldRates(ctx context.Context) error {
@@ -101,11 +104,7 @@ func (r *Run) fieldRates(ctx context.Context) error {
 			continue
 		}
 		conf := []string{fmt.Sprint("topology.max.spout.pending=", run.pending), fmt.Sprint("gust.state.copies=", run.hosts-1)}
-		l, from, err := r.fieldLedger(ctx, run.hosts, "spout", slices.Concat(conf, run.conf)...)
-		if err != nil {
-			return err
-		}
-		rate, err := l.Rate(from, from.Add(span))
+		rate, err := r.fieldRate(ctx, run.row, run.side, run.hosts, slices.Concat(conf, run.conf))
 		if err != nil {
 			return err
 		}

@@ -72,7 +72,7 @@ func measureRecovery(ctx context.Context, r *Run) error {
 		if !r.wantsRecovery(run.series) {
 			continue
 		}
-		reps := 1 // the link decides, and does so alike each time
+		reps := r.LongReps // The link's rate decides, so the samples differ little.
 		if run.egress == "" {
 			reps = r.Reps
 		}
