@@ -64,6 +64,8 @@ final class Cache {
     private volatile String pin;
     /** Whether the loose slots stay too. */
     private boolean holdsAll;
+    /** Whether a parallel stream has passed values to other threads since the last commit. */
+    private boolean lent;
 
     Cache(MapTable table, StoredEntries stored, FieldChoice choice, MapTable.Surroundings around) {
         this.table = table;
@@ -100,6 +102,11 @@ final class Cache {
         holdsAll = true;
         pin(reason);
         resize();
+    }
+
+    /** Evicts no followed value before the next commit. */
+    void lend() {
+        lent = true;
     }
 
     /** Reports whether the map has a place in the {@link ScanRoom}. */
@@ -377,6 +384,7 @@ final class Cache {
         flusher.forgetParts();
         evictedEntries.forget();
         collectAbove = 0;
+        lent = false;
         visits.take().forEach(this::endVisit);
         checkHeap(0);
         claimRoom(true);
@@ -439,13 +447,14 @@ final class Cache {
      * collection. The bolt's thread is here meanwhile, and no other has had a value, so no change can be missed.
      */
     private void releaseUnreachable() {
+        boolean mayRelease = releases && !lent;
         try {
-            if (releases) {
+            if (mayRelease) {
                 flusher.writeInCall();
             } else {
                 checkHeap(followedBytes + visitedBytes);
             }
-            if (releases && pin == null && table.isKeptByKey()) {
+            if (mayRelease && pin == null && table.isKeptByKey()) {
                 List<Released> released = weakenAll();
                 if (!released.isEmpty()) {
                     System.gc();

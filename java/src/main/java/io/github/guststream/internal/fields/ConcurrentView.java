@@ -263,7 +263,8 @@ final class ConcurrentView extends MapView implements ConcurrentMap<Object, Obje
 
     @Override
     <T> Spliterator<T> split(Collection<T> members, int characteristics) {
-        return Spliterators.spliteratorUnknownSize(members.iterator(), characteristics | Spliterator.CONCURRENT | Spliterator.NONNULL);
+        int ofConcurrentMap = characteristics | Spliterator.CONCURRENT | Spliterator.NONNULL;
+        return new ParallelScan<>(table, Spliterators.spliteratorUnknownSize(members.iterator(), ofConcurrentMap));
     }
 
     /** Returns what takes the place of the result of {@code ConcurrentHashMap.newKeySet}. */

@@ -284,6 +284,11 @@ final class MapTable {
         cache.evictedEntries.expect();
     }
 
+    /** Records that other threads may use the fetched values until the end of the bolt's call. */
+    synchronized void lendValues() {
+        cache.lend();
+    }
+
     private Object handOut(Slot slot) {
         if (slot.mutable) {
             touch(slot);

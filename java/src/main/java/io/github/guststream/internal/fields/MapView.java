@@ -185,7 +185,7 @@ class MapView extends AbstractMap<Object, Object> {
 
     /** Returns what a stream reads. It binds to the map at its first use, as the JDK's do. */
     <T> Spliterator<T> split(Collection<T> members, int characteristics) {
-        return Spliterators.spliterator(members, characteristics);
+        return new ParallelScan<>(table, Spliterators.spliterator(members, characteristics));
     }
 
     private final class Values extends AbstractCollection<Object> {

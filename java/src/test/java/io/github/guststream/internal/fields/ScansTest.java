@@ -102,6 +102,19 @@ class ScansTest {
     }
 
     @Test
+    void noValueLeavesInTheCallInWhichAStreamHasDividedTheMap() {
+        Scanner bolt = start(0);
+        task.commit(() -> bolt.add(0, 10 * MANY));
+        task.commit(() -> {
+            bolt.totals.values().spliterator().trySplit();
+            int puts = task.store.puts();
+            bolt.add(0, 10 * MANY);
+            assertEquals(0, task.store.puts() - puts, "values that were written during the call");
+        });
+        assertEquals(20 * MANY, start(0).sum());
+    }
+
+    @Test
     void aMapThatOutgrowsTheRoomLeavesTheHeapAndKeepsItsChanges() {
         Scanner bolt = filled(ROOM);
         task.commit(() -> bolt.add(0, 2 * MANY));
