@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  *
  * <p>A followed value leaves only after its encoding has shown it to be plain data. Any other value, and any doubt, pins all followed slots for good.
  *
- * <p>Nothing leaves while the map has a place in the {@link ScanRoom}.
+ * <p>Nothing leaves while the map has a place in the {@link ScanRoom}. All followed slots leave with their commit while {@link Reuse} says so.
  */
 final class Cache {
     /** Reading a loose value again is cheap, so a larger cache of them would gain little. */
@@ -42,6 +42,7 @@ final class Cache {
     final Slots resident = new Slots();
     final Visits visits = new Visits();
     final EvictedEntries evictedEntries = new EvictedEntries();
+    final Reuse reuse = new Reuse();
     final Flusher flusher;
     private final MapTable table;
     private final StoredEntries stored;
@@ -363,6 +364,10 @@ final class Cache {
             }
         }
         flusher.dropEvicted();
+        trim();
+    }
+
+    private void trim() {
         if (resident.size() < table.size()) { // Otherwise the views may have the order of the buckets.
             resident.trim();
         }
@@ -388,10 +393,23 @@ final class Cache {
         visits.take().forEach(this::endVisit);
         checkHeap(0);
         claimRoom(true);
-        if (holdsAll || staysWhole() || !share.exceeds(1)) {
+        if (holdsAll || staysWhole()) {
             return;
         }
-        long target = share.target();
+        if (reuse.bypasses(table.size())) {
+            trim(); // Trimming first leaves enough buckets for the values of the next commit.
+            evictFollowed(0);
+        }
+        if (share.exceeds(1)) {
+            long target = share.target();
+            reuse.full(followed.size());
+            evictFollowed(target);
+            evictLoose(Math.max(target - (pin == null ? followedBytes : 0), 0));
+        }
+    }
+
+    /** Evicts followed slots until they have a size, beginning with the slots that were not used again since the last time. */
+    private void evictFollowed(long target) {
         for (int left = pin == null ? 2 * followed.size() : 0; left > 0 && !followed.isEmpty() && followedBytes > target; left--) {
             Slot slot = followed.remove();
             if (slot.isRemoved()) {
@@ -404,7 +422,6 @@ final class Cache {
                 evict(slot);
             }
         }
-        evictLoose(Math.max(target - (pin == null ? followedBytes : 0), 0));
     }
 
     private void endVisit(Slot slot) {

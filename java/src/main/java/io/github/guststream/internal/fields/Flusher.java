@@ -124,13 +124,20 @@ final class Flusher {
     private double cleanAll() {
         long all = 0;
         long repeated = 0;
+        int values = 0;
+        int stayed = 0;
         for (Slot slot : dirty) {
+            if (slot.followed && slot.place == Slot.RESIDENT) {
+                values++;
+                stayed += slot.flushed ? 1 : 0;
+            }
             all += slot.weight;
             repeated += slot.flushed ? slot.weight : 0;
             slot.flushed = true;
             slot.dirty = false;
         }
         dirty = new ArrayList<>();
+        cache.reuse.flushed(values, stayed);
         return all == 0 ? 1 : (double) repeated / all;
     }
 
