@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  *
  * <p>A followed value leaves only after its encoding has shown it to be plain data. Any other value, and any doubt, pins all followed slots for good.
  *
- * <p>Nothing leaves while the map has a place in the {@link ScanRoom}.
+ * <p>Nothing leaves while the map has a place in the {@link ScanRoom}. All followed slots leave with their commit while {@link Reuse} says so.
  */
 final class Cache {
     /** Reading a loose value again is cheap, so a larger cache of them would gain little. */
@@ -42,6 +42,7 @@ final class Cache {
     final Slots resident = new Slots();
     final Visits visits = new Visits();
     final EvictedEntries evictedEntries = new EvictedEntries();
+    final Reuse reuse = new Reuse();
     final Flusher flusher;
     private final MapTable table;
     private final StoredEntries stored;
@@ -64,6 +65,8 @@ final class Cache {
     private volatile String pin;
     /** Whether the loose slots stay too. */
     private boolean holdsAll;
+    /** Whether a parallel stream has passed values to other threads since the last commit. */
+    private boolean lent;
 
     Cache(MapTable table, StoredEntries stored, FieldChoice choice, MapTable.Surroundings around) {
         this.table = table;
@@ -100,6 +103,11 @@ final class Cache {
         holdsAll = true;
         pin(reason);
         resize();
+    }
+
+    /** Evicts no followed value before the next commit. */
+    void lend() {
+        lent = true;
     }
 
     /** Reports whether the map has a place in the {@link ScanRoom}. */
@@ -356,6 +364,10 @@ final class Cache {
             }
         }
         flusher.dropEvicted();
+        trim();
+    }
+
+    private void trim() {
         if (resident.size() < table.size()) { // Otherwise the views may have the order of the buckets.
             resident.trim();
         }
@@ -377,13 +389,27 @@ final class Cache {
         flusher.forgetParts();
         evictedEntries.forget();
         collectAbove = 0;
+        lent = false;
         visits.take().forEach(this::endVisit);
         checkHeap(0);
         claimRoom(true);
-        if (holdsAll || staysWhole() || !share.exceeds(1)) {
+        if (holdsAll || staysWhole()) {
             return;
         }
-        long target = share.target();
+        if (reuse.bypasses(table.size())) {
+            trim(); // Trimming first leaves enough buckets for the values of the next commit.
+            evictFollowed(0);
+        }
+        if (share.exceeds(1)) {
+            long target = share.target();
+            reuse.full(followed.size());
+            evictFollowed(target);
+            evictLoose(Math.max(target - (pin == null ? followedBytes : 0), 0));
+        }
+    }
+
+    /** Evicts followed slots until they have a size, beginning with the slots that were not used again since the last time. */
+    private void evictFollowed(long target) {
         for (int left = pin == null ? 2 * followed.size() : 0; left > 0 && !followed.isEmpty() && followedBytes > target; left--) {
             Slot slot = followed.remove();
             if (slot.isRemoved()) {
@@ -396,7 +422,6 @@ final class Cache {
                 evict(slot);
             }
         }
-        evictLoose(Math.max(target - (pin == null ? followedBytes : 0), 0));
     }
 
     private void endVisit(Slot slot) {
@@ -439,13 +464,14 @@ final class Cache {
      * collection. The bolt's thread is here meanwhile, and no other has had a value, so no change can be missed.
      */
     private void releaseUnreachable() {
+        boolean mayRelease = releases && !lent;
         try {
-            if (releases) {
+            if (mayRelease) {
                 flusher.writeInCall();
             } else {
                 checkHeap(followedBytes + visitedBytes);
             }
-            if (releases && pin == null && table.isKeptByKey()) {
+            if (mayRelease && pin == null && table.isKeptByKey()) {
                 List<Released> released = weakenAll();
                 if (!released.isEmpty()) {
                     System.gc();
