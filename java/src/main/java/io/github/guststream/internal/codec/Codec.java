@@ -60,6 +60,12 @@ public final class Codec {
         this.substitution = substitution;
     }
 
+    /** Creates a codec for some of a bolt's objects, others of which are stored as substitutes. */
+    Codec(Originals originals, Substitution substitution) {
+        this(null, originals, object -> { });
+        this.substitution = substitution;
+    }
+
     /** Creates a codec for a bolt's fields. The visitor sees each mutable object before it is encoded, and in a snapshot all of the user's objects. */
     public Codec(byte[] classes, Originals originals, Consumer<Object> visitor) {
         this.classTable = new ClassTable(classes);
@@ -97,7 +103,7 @@ public final class Codec {
     public byte[] encode(Object value) {
         out.clear();
         footprint.reset();
-        if (out.scalar(value)) {
+        if (originals.comparedValues().writeScalar(value, out)) {
             return out.take();
         }
         byte[] bytes = withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.root(value, 0), GraphReader::value));
@@ -108,6 +114,13 @@ public final class Codec {
     /** Encodes the content of one of the {@link LargeFixtures}. */
     byte[] encodeFixture(Object fixture) {
         return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.fixture(fixture), GraphReader::value));
+    }
+
+    /** Encodes a value whose bytes are only compared, so it does not check that they can be decoded. */
+    byte[] encodeForComparison(Object value) {
+        out.clear();
+        attempt(GraphWriter.Mode.VALUE, out, new Numbering(), writer -> writer.root(value, 0));
+        return out.take();
     }
 
     /** Reports whether a mutable value is one object of plain data that can refer to no other mutable one. */
@@ -121,7 +134,7 @@ public final class Codec {
         out.clear();
         footprint.reset();
         footprint.weigh(value, layout);
-        Flat.write(value, layout, classTable, out);
+        Flat.write(value, layout, classTable, originals.comparedValues(), out);
         return out.take();
     }
 
@@ -145,10 +158,10 @@ public final class Codec {
     public Object decode(byte[] bytes, int offset) {
         Input in = new Input(bytes, offset);
         if (!in.atScalar()) {
-            Object flat = Flat.read(in, classTable, originals);
+            Object flat = Flat.read(in, classTable, originals.comparedValues());
             return flat != null ? flat : withEnoughStack(() -> new GraphReader(this, new Input(bytes, offset), false).value());
         }
-        Object value = originals.scalar(in.scalar());
+        Object value = originals.comparedValues().canonical(in.scalar());
         in.expectEnd();
         return value;
     }
@@ -200,7 +213,7 @@ public final class Codec {
             reader.fields(assign);
             return reader;
         });
-        originals.redirectAliases();
+        originals.successors().redirect();
         snapshotObjects = new Numbering(); // The names of objects have changed.
         return finished::numbered;
     }

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.RandomAccess;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -51,8 +52,22 @@ final class Filling {
                 ((Map<Object, Object>) map).put(content.get(i), content.get(i + 1));
             }
         } else {
-            ((Collection<?>) container).clear();
-            ((Collection<Object>) container).addAll(content);
+            replaceElements((Collection<Object>) container, content);
+        }
+    }
+
+    /** A list that keeps its size is not changed in structure, so its sublists and iterators stay valid, and a list of fixed size can be filled. */
+    static void replaceElements(Collection<Object> collection, List<Object> content) {
+        if (!(collection instanceof List<Object> list) || list.size() != content.size() || !Layout.isJdk(list.getClass())) {
+            collection.clear();
+            collection.addAll(content);
+        } else if (list instanceof RandomAccess) {
+            for (int i = 0; i < content.size(); i++) {
+                list.set(i, content.get(i));
+            }
+        } else {
+            Iterator<Object> elements = content.iterator();
+            list.replaceAll(old -> elements.next());
         }
     }
 

@@ -16,7 +16,7 @@ final class Flat {
         return layout.plain && !layout.immutable && Arrays.stream(layout.fields).map(Field::getType).allMatch(type -> Layout.isScalar(type) && !type.isEnum());
     }
 
-    static void write(Object value, Layout layout, ClassTable classes, Output out) {
+    static void write(Object value, Layout layout, ClassTable classes, ComparedValues values, Output out) {
         if (layout.form == Layout.Form.PRIMITIVES) {
             out.primitives(value);
         } else if (layout.form == Layout.Form.VALUE) {
@@ -24,13 +24,13 @@ final class Flat {
         } else {
             out.put(Tag.OBJECT).fixed(classes.idOf(layout), Long.BYTES);
             for (Field field : layout.fields) {
-                out.scalar(Layout.get(field, value));
+                values.writeScalar(Layout.get(field, value), out);
             }
         }
     }
 
     /** Returns null unless the input has an array of primitives, or an object of one of the topology's flat classes. */
-    static Object read(Input in, ClassTable classes, Originals originals) {
+    static Object read(Input in, ClassTable classes, ComparedValues values) {
         int tag = in.next();
         if (tag == Tag.PRIMITIVES) {
             Object array = in.primitives();
@@ -45,7 +45,7 @@ final class Flat {
         }
         Object object = stored.layout().allocate();
         for (Field field : stored.fields()) {
-            Layout.set(field, object, originals.scalar(in.scalar()));
+            Layout.set(field, object, values.readScalar(in));
         }
         in.expectEnd();
         return object;

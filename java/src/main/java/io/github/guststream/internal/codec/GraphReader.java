@@ -110,7 +110,7 @@ final class GraphReader {
             if (in.peek() == Tag.STREAMS) {
                 in.next();
                 for (int left = in.count(); left > 0; left--) {
-                    streams.add(new SerialStreams.Reader(in.raw(in.count()), codec.classTable(), this::read));
+                    streams.add(new SerialStreams.Reader(in.raw(in.count()), codec, this::nested));
                 }
             }
             T value = root.get();
@@ -136,9 +136,18 @@ final class GraphReader {
         return value;
     }
 
+    /** Reads an object that was taken out of a serialization stream. */
+    private Object nested() {
+        Object value = read();
+        if (restoring) {
+            codec.originals().successors().noteNested(value);
+        }
+        return value;
+    }
+
     private Object readOrPending() {
         if (in.atScalar()) {
-            return codec.originals().scalar(in.scalar());
+            return codec.originals().comparedValues().canonical(in.scalar());
         }
         int tag = in.next();
         return switch (tag) {
@@ -153,6 +162,9 @@ final class GraphReader {
 
     /** One of the {@link Fixtures} takes the place of its decoded copy, unless it changes and so is restored like the other originals. */
     private Object original(long name) {
+        if (in.atScalar()) {
+            return codec.originals().comparedValues().named(name, in.scalar());
+        }
         Fixtures fixtures = codec.originals().fixtures();
         Object fixture = fixtures.named(name);
         if (fixture == null || fixtures.changes(fixture)) {
@@ -163,13 +175,22 @@ final class GraphReader {
             return value;
         }
         int number = objects.size();
-        Object copy = object(in.next(), null);
+        int tag = in.next();
+        Object copy = object(tag, null);
         if (copy.getClass() != fixture.getClass()) {
             fixtures.noteCopy(name, copy);
             return copy;
         }
-        objects.set(number, fixture);
+        settle(number, tag, copy, fixture);
         return fixture;
+    }
+
+    /** Lets the later references to a decoded object, including those inside its serialization stream, mean the object that takes its place. */
+    private void settle(int number, int tag, Object decoded, Object value) {
+        objects.set(number, value);
+        if (tag == Tag.SERIALIZED && value != decoded) {
+            streams.get(depth).supersede(decoded, value);
+        }
     }
 
     /** Passes over a value. What only Java's serialization can take apart is read in full. */
@@ -261,7 +282,7 @@ final class GraphReader {
     private Object object(int tag, Object original) {
         int number = objects.size();
         objects.add(null);
-        Object value = switch (tag) {
+        Object decoded = switch (tag) {
             case Tag.PRIMITIVES -> in.primitives();
             case Tag.VALUE -> ValueType.ALL.get(in.next()).rebuild(read());
             case Tag.ARRAY -> array(number, original);
@@ -270,8 +291,8 @@ final class GraphReader {
             case Tag.SERIALIZED -> serialized();
             default -> throw CodecException.damaged("unknown tag " + tag);
         };
-        value = existing.isEmpty() ? codec.originals().restore(original, value) : existing.getOrDefault(number, value);
-        objects.set(number, value);
+        Object value = existing.isEmpty() ? codec.originals().successors().restore(original, decoded) : existing.getOrDefault(number, decoded);
+        settle(number, tag, decoded, value);
         complete.set(number);
         return value;
     }

@@ -29,6 +29,7 @@ final class GraphWriter {
     private final Output out;
     private final Mode mode;
     private final Numbering numbers;
+    private final ComparedValues compared;
     private final List<Layout> unverified = new ArrayList<>();
     /** The ascending numbers of the objects that are being written, and that a reader can create only from their whole content. */
     private int[] unfinished = NO_NUMBERS;
@@ -48,6 +49,7 @@ final class GraphWriter {
         this.out = out;
         this.mode = mode;
         this.numbers = numbers;
+        compared = codec.originals().comparedValues();
         numbers.restart();
     }
 
@@ -111,7 +113,7 @@ final class GraphWriter {
     }
 
     private void write(Object value, long path) {
-        if (!out.scalar(value)) {
+        if (!compared.writeScalar(value, out)) {
             object(value, path, false);
         }
     }
@@ -140,7 +142,8 @@ final class GraphWriter {
         }
         int number = numbers.count();
         // Equal keys must have equal bytes whether or not their parts are shared.
-        if ((layout.value != null || stored != value) && layout.immutable) {
+        boolean rebuilt = layout.value != null || stored != value;
+        if (rebuilt && layout.immutable && !compared.includes(value)) {
             numbers.skip();
         } else if (reference(numbers.add(value), layout, assignable)) {
             return;
@@ -251,7 +254,7 @@ final class GraphWriter {
     /** Writes an enum, a constant, a mark or one of the {@link LargeFixtures}, and reports whether the value was one. */
     private boolean byName(Object value, Layout layout, long path) {
         if (value instanceof Enum<?> constant) {
-            out.put(Tag.ENUM).string(constant.getDeclaringClass().getName()).string(constant.name());
+            out.enumConstant(constant);
             return true;
         }
         Field sentinel = codec.originals().sentinel(value);
@@ -321,7 +324,7 @@ final class GraphWriter {
     }
 
     private void field(Field field, Object value, long path, boolean assignable) {
-        if (out.scalar(value)) {
+        if (compared.writeScalar(value, out)) {
             return;
         }
         boolean optional = Modifier.isTransient(field.getModifiers());
@@ -403,6 +406,6 @@ final class GraphWriter {
 
     /** Writes an object that has been taken out of a serialization stream. */
     void nested(Object value, long path) {
-        object(value, path, false);
+        write(value, path);
     }
 }

@@ -6,6 +6,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,6 +87,26 @@ public final class Internals {
                     throw denied(e);
                 }
             };
+        } catch (ReflectiveOperationException e) {
+            throw denied(e);
+        }
+    }
+
+    /** Copies the instance fields of one object into another of the same class. */
+    static void copyFields(Object from, Object to) {
+        for (Class<?> c = to.getClass(); c != null; c = c.getSuperclass()) {
+            for (Field field : c.getDeclaredFields()) {
+                if (!Modifier.isStatic(field.getModifiers())) {
+                    setter(c, field.getName()).accept(to, call(getter(field), from));
+                }
+            }
+        }
+    }
+
+    /** Calls any method of an object. */
+    static void invoke(Object owner, String name, MethodType type, Object... arguments) {
+        try {
+            call(lookup().bind(owner, name, type), arguments);
         } catch (ReflectiveOperationException e) {
             throw denied(e);
         }

@@ -5,7 +5,7 @@ package io.github.guststream.internal.codec;
 import java.lang.reflect.Field;
 import java.util.List;
 
-/** Encodes lists and objects as keys, so that equal ones have the same bytes, whatever the classes of their lists are and whichever parts they share. */
+/** Encodes keys so that equal ones have the same bytes, whatever the classes of their lists are, and whichever of their parts are shared or have names. */
 final class KeyWriter {
     private KeyWriter() {}
 
@@ -14,8 +14,14 @@ final class KeyWriter {
         if (out.scalar(key)) {
             return;
         }
-        if (Codec.isPlain(key)) {
-            new GraphWriter(codec, out, GraphWriter.Mode.VALUE, new Numbering()).root(key, 0);
+        if (key instanceof Enum<?> constant) {
+            out.enumConstant(constant);
+        } else if (Codec.isPlain(key)) {
+            ValueType type = codec.layoutOf(key.getClass()).value;
+            Object simple = type.simplify(key);
+            if (!out.put(Tag.VALUE).put(type.ordinal()).scalar(simple)) {
+                out.primitives(simple);
+            }
         } else if (key instanceof List<?> list) {
             out.put(Tag.CONTAINER).put(ContainerType.ARRAY_LIST.ordinal()).unsigned(list.size());
             list.forEach(element -> write(element, codec, out));

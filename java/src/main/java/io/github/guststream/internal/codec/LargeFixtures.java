@@ -78,7 +78,7 @@ public final class LargeFixtures {
         for (Field field : layout.fields) {
             left = roomAfter(Layout.get(field, object), left);
         }
-        Iterator<?> elements = Fixtures.elements(object).iterator();
+        Iterator<?> elements = Parts.elements(object).iterator();
         while (left >= 0 && elements.hasNext()) {
             Object element = elements.next();
             if (object instanceof Map<?, ?> && element instanceof Map.Entry<?, ?> entry) {

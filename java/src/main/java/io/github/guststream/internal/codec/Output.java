@@ -149,6 +149,10 @@ final class Output {
         return true;
     }
 
+    void enumConstant(Enum<?> constant) {
+        put(Tag.ENUM).string(constant.getDeclaringClass().getName()).string(constant.name());
+    }
+
     Output string(String text) {
         int length = text.length();
         if (length <= Tag.MAX_ASCII) {

@@ -10,6 +10,8 @@ import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.Serializable;
+import java.lang.invoke.MethodType;
+import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -26,8 +28,13 @@ final class SerialStreams {
         private static final long serialVersionUID = 1;
     }
 
+    /** Carries an object to {@code replaceObject} without calling its {@code writeReplace}. It is never written. */
+    private record Diverted(Object object) implements Serializable {}
+
     /** The writing end of one depth. */
     static final class Writer extends ObjectOutputStream {
+        private static final MethodType ASSIGN = MethodType.methodType(void.class, Object.class, Object.class);
+
         private final ByteArrayOutputStream bytes;
         private final GraphWriter graph;
         private final SerialWriter parts;
@@ -41,10 +48,17 @@ final class SerialStreams {
             enableReplaceObject(true);
         }
 
-        void writeRoot(Object object) throws IOException {
+        /** Writes an object, and takes some of its parts out of the stream as they are. Java would otherwise show only the serial proxy of a part. */
+        void writeRoot(Object object, List<Object> diverted) throws IOException {
+            diverted.forEach(part -> substitute(part, new Diverted(part)));
             atRoot = true;
             writeObject(object);
             flush();
+            diverted.forEach(part -> substitute(part, part));
+        }
+
+        private void substitute(Object part, Object substitute) {
+            Internals.invoke(Internals.get(this, "subs"), "assign", ASSIGN, part, substitute);
         }
 
         byte[] toBytes() {
@@ -55,6 +69,10 @@ final class SerialStreams {
         protected Object replaceObject(Object object) {
             boolean root = atRoot;
             atRoot = false;
+            if (object instanceof Diverted diverted) {
+                parts.takeBackNamed(diverted.object);
+                return new Nested();
+            }
             return !root && object != null && parts.takeBack(object) ? new Nested() : object;
         }
 
@@ -72,11 +90,13 @@ final class SerialStreams {
     /** The reading end of one depth. */
     static final class Reader extends ObjectInputStream {
         private final ClassTable classes;
+        private final ComparedValues values;
         private final Supplier<Object> nested;
 
-        Reader(byte[] bytes, ClassTable classes, Supplier<Object> nested) throws IOException {
+        Reader(byte[] bytes, Codec codec, Supplier<Object> nested) throws IOException {
             super(new ByteArrayInputStream(bytes));
-            this.classes = classes;
+            classes = codec.classTable();
+            values = codec.originals().comparedValues();
             this.nested = nested;
             enableResolveObject(true);
             // Hash tables announce a few slots for each element. A longer array can only be damage.
@@ -98,17 +118,22 @@ final class SerialStreams {
 
         @Override
         protected Object resolveObject(Object object) {
-            return object instanceof Nested ? nested.get() : canonical(object);
+            return object instanceof Nested ? nested.get() : values.canonical(ComparedValues.sharedBox(object));
         }
 
-        /** Java's serialization creates a new box even for a value whose boxes are all one object, such as {@code Boolean.TRUE}. */
-        private static Object canonical(Object object) {
-            if (object instanceof Boolean truth) {
-                return Boolean.valueOf(truth.booleanValue());
-            } else if (object instanceof Integer number) {
-                return Integer.valueOf(number.intValue());
+        /** Lets the stream's later references to an object that it has read mean another object. */
+        void supersede(Object decoded, Object successor) {
+            if (!Internals.areOpen()) {
+                return;
             }
-            return object instanceof Long number ? Long.valueOf(number.longValue()) : object;
+            Object handles = Internals.get(this, "handles");
+            Object[] entries = (Object[]) Internals.get(handles, "entries");
+            for (int i = (Integer) Internals.get(handles, "size") - 1; i >= 0; i--) {
+                if (entries[i] == decoded) {
+                    entries[i] = successor;
+                    return;
+                }
+            }
         }
     }
 }

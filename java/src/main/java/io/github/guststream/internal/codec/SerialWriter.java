@@ -45,7 +45,7 @@ final class SerialWriter {
                 streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), graph, this));
             }
             // A calendar that is serialized computes its pending fields, which changes the effect of the bolt's next call of set.
-            streams.get(depth++).writeRoot(value instanceof Calendar calendar ? calendar.clone() : value);
+            streams.get(depth++).writeRoot(value instanceof Calendar calendar ? calendar.clone() : value, namedParts(value));
         } catch (IOException e) {
             throw new CodecException(CodecException.Problem.UNSUPPORTED, "Java cannot serialize its " + value.getClass().getName() + " (" + e + ")", e);
         }
@@ -53,6 +53,32 @@ final class SerialWriter {
         depth--;
         nestedPath = outerPath;
         streamRoot = outerRoot;
+    }
+
+    /** Returns the named parts of one of the JDK's holders that may have serial proxies, as dates and immutable lists do. */
+    private List<Object> namedParts(Object holder) {
+        Fixtures fixtures = codec.originals().fixtures();
+        if (mode == Mode.SURVEY || fixtures.isEmpty() || !Layout.isJdk(holder.getClass()) || !Internals.areOpen()) {
+            return List.of();
+        }
+        List<Object> named = new ArrayList<>();
+        Parts.forEach(holder, part -> {
+            if (part != holder && fixtures.has(part) && mayHaveProxy(part.getClass())) {
+                named.add(part);
+            }
+        });
+        return named;
+    }
+
+    private static boolean mayHaveProxy(Class<?> type) {
+        Layout.Form form = Layout.of(type).form;
+        boolean ownForm = form == Layout.Form.SERIALIZED || form == Layout.Form.VALUE;
+        return ownForm && !Layout.isScalar(type);
+    }
+
+    /** Writes one of the {@link Fixtures} that a serialized object holds. */
+    void takeBackNamed(Object part) {
+        graph.nested(part, nestedPath);
     }
 
     boolean hasLeftInStream(Object value) {
@@ -76,6 +102,10 @@ final class SerialWriter {
      */
     boolean takeBack(Object value) {
         Class<?> type = value.getClass();
+        if (codec.originals().comparedValues().nameOfScalar(value) != null) {
+            takeBackNamed(value);
+            return true;
+        }
         if (Layout.isScalar(type) || value instanceof Enum<?> || value instanceof IOException) {
             return false; // A stream that fails writes its exception.
         }

@@ -60,7 +60,7 @@ enum ValueType {
     LONG_STATISTICS(LongSummaryStatistics.class, s -> new long[] {s.getCount(), s.getMin(), s.getMax(), s.getSum()},
             n -> new LongSummaryStatistics(n[0], n[1], n[2], n[3])),
     DOUBLE_STATISTICS(DoubleSummaryStatistics.class, s -> new double[] {s.getCount(), s.getMin(), s.getMax(), s.getSum()},
-            n -> new DoubleSummaryStatistics((long) n[0], n[1], n[2], n[3]));
+            ValueType::doubleStatistics);
 
     static final List<ValueType> ALL = List.of(values());
 
@@ -106,6 +106,19 @@ enum ValueType {
         BitSet bits = new BitSet(words.length * Byte.SIZE);
         bits.or(BitSet.valueOf(words));
         return bits;
+    }
+
+    /** The constructor refuses a sum that is NaN beside bounds that are not, although infinite values of both signs give that. */
+    private static DoubleSummaryStatistics doubleStatistics(double[] parts) {
+        long count = (long) parts[0];
+        double min = parts[1];
+        double max = parts[2];
+        if (!Double.isNaN(parts[3]) || Double.isNaN(min)) {
+            return new DoubleSummaryStatistics(count, min, max, parts[3]);
+        }
+        DoubleSummaryStatistics statistics = new DoubleSummaryStatistics(count - 1, min, max, Double.POSITIVE_INFINITY);
+        statistics.combine(new DoubleSummaryStatistics(1, min, max, Double.NEGATIVE_INFINITY));
+        return statistics;
     }
 
     private static Object[] bufferParts(ByteBuffer buffer) {

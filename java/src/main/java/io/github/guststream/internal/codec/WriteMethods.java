@@ -106,7 +106,7 @@ public final class WriteMethods {
         open.add(root);
         while (!open.isEmpty() && seen.size() < MAX_OBJECTS) {
             Object object = open.remove();
-            if (object != bolt && !isOfGust(object) && seen.add(object)) {
+            if (object != bolt && !Parts.isOfGust(object) && seen.add(object)) {
                 List<Object> items = itemsOf(object);
                 image.contents.add(new Content(object, items));
                 image.method = image.method.isEmpty() ? METHODS.get(object.getClass()) : image.method;
@@ -114,11 +114,6 @@ public final class WriteMethods {
             }
         }
         return image;
-    }
-
-    /** The replacement of a map changes its cache when it is serialized. */
-    private static boolean isOfGust(Object object) {
-        return object.getClass().getProtectionDomain() == WriteMethods.class.getProtectionDomain();
     }
 
     private static List<Object> itemsOf(Object object) {

@@ -28,6 +28,7 @@ import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Date;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,6 +41,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -54,6 +56,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.apache.storm.tuple.Values;
 import org.junit.jupiter.api.Test;
@@ -135,6 +138,22 @@ class CodecTest {
         Object value = new ArrayList<>(Arrays.asList("ab", -2, 300L, null, "\u00e9", new byte[] {7}, new HashMap<>(Map.of(true, new AtomicLong(1)))));
         assertEquals("10 00 07 82 61 62 06 03 07 d8 04 00 0a 02 c3 a9 0e 42 01 07 10 09 01 02 0d 0e 07 02",
                 HexFormat.ofDelimiter(" ").formatHex(new Codec(null).encode(value)));
+    }
+
+    @Test
+    void statisticsOfInfiniteValuesComeBack() {
+        DoubleSummaryStatistics statistics = DoubleStream.of(1, Double.POSITIVE_INFINITY, Double.NEGATIVE_INFINITY).summaryStatistics();
+        Codec codec = new Codec(null);
+        assertEquals(statistics.toString(), codec.decode(codec.encode(statistics)).toString());
+    }
+
+    @Test
+    void aPlainKeyHasTheBytesOfTheSameValue() {
+        Codec codec = new Codec(null);
+        for (Object key : List.of(Thread.State.NEW, BigDecimal.TEN, Instant.MAX, LocalDate.EPOCH, OptionalInt.empty(), OptionalDouble.of(1))) {
+            byte[] bytes = codec.encode(1, key);
+            assertArrayEquals(codec.encode(key), Arrays.copyOfRange(bytes, 1, bytes.length), key.toString());
+        }
     }
 
     @Test
