@@ -340,6 +340,7 @@ public final class Analysis {
         if (finding.canBeKept()) {
             finding = finding.withRemark(storedTypes.remarkOnCommit(data(node.objects, chain)));
         }
+        finding = new ComparedTypes(heap, reached.keySet()).addTo(finding, field, data(node.objects, chain));
         return finding.with(escapes.constants.of(path, chain, node));
     }
 

@@ -115,6 +115,15 @@ final class Comparisons {
         return anyValue || !Collections.disjoint(valueTypes, types);
     }
 
+    /** Returns the classes of the values that the bolt may compare, among those of one declared type. Object stands for any value. */
+    Stream<String> valueTypesIn(String declared) {
+        if (GENERAL.matcher(declared).matches()) {
+            return undecided.isEmpty() ? valueTypes.stream() : Stream.of(Classes.OBJECT);
+        }
+        boolean isValue = classes.isValue(declared) && !declared.equals("java/lang/Class");
+        return isValue && includeValuesOf(List.of(declared)) ? Stream.of(declared) : Stream.empty();
+    }
+
     private boolean hasOnlyValues(Node operand) {
         return operand.objects.stream().allMatch(object -> GENERAL.matcher(object.type).matches());
     }

@@ -20,6 +20,10 @@ public record Traits(Set<Flag> flags, List<String> sources, List<String> changin
     public static final Traits NONE = new Traits(Set.of(), List.of(), List.of(), List.of(), List.of());
     /** It begins the source that is a static field. */
     public static final String STATIC = "static:";
+    /** It begins an item of the sources that names a class of strings, numbers or dates which the bolt compares with ==. */
+    public static final String COMPARED = "compared:";
+    /** It begins a source of which only the objects of those classes get names. */
+    public static final String VALUES = "values:";
 
     /** The facts that are either true or false. */
     public enum Flag {

@@ -81,6 +81,9 @@ final class FieldState {
             originals.allowStandIns();
         }
         Sources.name(bolt, fields, originals.fixtures());
+        if (version >= FieldSettings.KEYS_VERSION) {
+            Sources.nameValues(bolt, fields, originals.comparedValues());
+        }
         Codec surveyor = new Codec(null, originals, mutable -> { });
         fields.forEach((path, kept) -> {
             Object value = kept.field.get();
@@ -129,7 +132,7 @@ final class FieldState {
         if (bytes != null) {
             // Some bolts compare a field with a string literal by identity.
             IntFunction<Object> objects = codec.restore(bytes, dropped, (path, value) -> Optional.ofNullable(fields.get(path))
-                    .ifPresent(kept -> kept.field.set(value instanceof String text ? text.intern() : value)));
+                    .ifPresent(kept -> kept.field.set(value instanceof String text && !originals.fixtures().has(text) ? text.intern() : value)));
             links.restore(bytes, objects, fields, dropped);
         }
         fields.values().stream().filter(kept -> kept.replacement == null && kept.obstacle == null).forEach(this::replaceMap);
@@ -286,6 +289,10 @@ final class FieldState {
     /** Returns the class of a restored object that has become a copy, because this worker has no object with its name. It is null otherwise. */
     String missedFixture() {
         return originals.fixtures().missed();
+    }
+
+    Originals originals() {
+        return originals;
     }
 
     /** Returns a method of Java's serialization that has changed the bolt's objects, or null. */

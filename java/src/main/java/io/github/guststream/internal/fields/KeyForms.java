@@ -5,9 +5,11 @@ package io.github.guststream.internal.fields;
 import io.github.guststream.internal.analysis.KeyObstacle;
 import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.ComparedValues;
 import io.github.guststream.internal.codec.Fixtures;
 import io.github.guststream.internal.codec.Instances;
 import io.github.guststream.internal.codec.Internals;
+import io.github.guststream.internal.codec.Originals;
 import io.github.guststream.internal.store.Store;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -40,7 +42,7 @@ final class KeyForms {
     enum Form {
         /** It equals exactly the keys that have its bytes, and is what they decode to. */
         BYTES(null),
-        /** The same holds, except that a list in it has another class than a decoded one. Its entry therefore records the key too. */
+        /** The same holds, except that a list in it has another class than a decoded one, or a value in it has a name. Its entry records the key too. */
         RECORDED(null),
         /** It equals exactly the keys that have its bytes, but the bolt could tell it from a copy. */
         IRREPLACEABLE(KeyObstacle.DISTINGUISHABLE),
@@ -76,11 +78,13 @@ final class KeyForms {
     }
 
     private final Fixtures fixtures;
+    private final ComparedValues compared;
     private final Set<String> namedTypes;
     private final boolean settled;
 
-    KeyForms(FieldChoice choice, Fixtures fixtures) {
-        this.fixtures = fixtures;
+    KeyForms(FieldChoice choice, Originals originals) {
+        fixtures = originals.fixtures();
+        compared = originals.comparedValues();
         namedTypes = Set.copyOf(choice.traits().namedTypes());
         settled = !choice.has(Traits.Flag.CHANGING_KEYS);
     }
@@ -91,12 +95,21 @@ final class KeyForms {
     }
 
     Form of(Object key) {
-        return isSimple(key) ? Form.BYTES : ofPart(key, 0);
+        return isSimple(key) ? ofSimple(key) : ofPart(key, 0);
+    }
+
+    private Form ofSimple(Object value) {
+        return isCompared(value) && fixtures.has(value) ? Form.RECORDED : Form.BYTES;
+    }
+
+    /** Reports whether the bolt may compare a plain key with ==, so that its entry may record it. */
+    boolean isCompared(Object key) {
+        return compared.includes(key);
     }
 
     private Form ofPart(Object part, int depth) {
         if (Codec.isPlain(part)) {
-            return isSimple(part) ? Form.BYTES : Form.LONG;
+            return isSimple(part) ? ofSimple(part) : Form.LONG;
         }
         Class<?> type = part.getClass();
         boolean isList = part instanceof List<?> && !HAS_OWN_EQUALS.get(type);
@@ -161,8 +174,8 @@ final class KeyForms {
     }
 
     /** Returns what an entry records of a key with the form RECORDED. For the commonest lists, the name of their factory is enough. */
-    static Object recordOf(Object key) {
-        if (key instanceof List<?> list && list.stream().allMatch(Codec::isPlain)) {
+    Object recordOf(Object key) {
+        if (key instanceof List<?> list && list.stream().allMatch(part -> Codec.isPlain(part) && !isCompared(part))) {
             if (list.getClass() == FIXED_LIST) {
                 return "asList";
             }

@@ -68,8 +68,8 @@ final class Scan {
             bytes = stored.writes() == writes ? entry.getValue() : stored.readValue(entry.getKey());
             if (bytes == null) {
                 return false;
-            } else if (!Codec.isPlain(key) || cache.staysWhole()) {
-                load(); // The entry may record the classes of the key's lists, and a map that stays whole needs it for the next scan.
+            } else if (!Codec.isPlain(key) || stored.forms.isCompared(key) || cache.staysWhole()) {
+                load(); // The entry may record its key, and a map that stays whole needs it for the next scan.
             }
         }
         key = slot == null ? key : slot.key;

@@ -4,6 +4,7 @@ package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.ComparedValues;
 import io.github.guststream.internal.codec.Fixtures;
 import io.github.guststream.internal.codec.Instances;
 import java.lang.reflect.Field;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,12 +31,45 @@ final class Sources {
         List<Traits> traits = fields.values().stream().map(kept -> kept.choice.traits()).toList();
         Set<String> changing = traits.stream().flatMap(each -> each.changingSources().stream()).collect(Collectors.toSet());
         Comparator<String> constantsFirst = Comparator.comparing(source -> !source.startsWith(Traits.STATIC));
-        traits.stream().flatMap(each -> each.sources().stream()).distinct().sorted(constantsFirst.thenComparing(Comparator.naturalOrder())).forEach(source -> {
+        sourcesOf(fields).filter(source -> !isOfValues(source)).sorted(constantsFirst.thenComparing(Comparator.naturalOrder())).forEach(source -> {
             Fixtures.Change ifChanging = source.startsWith(Traits.STATIC) ? Fixtures.Change.SHARED : Fixtures.Change.RESTORED;
             Fixtures.Change change = changing.contains(source) ? ifChanging : Fixtures.Change.NONE;
             boolean kept = fields.keySet().stream().anyMatch(path -> overlap(path, source));
             fixtures.add(source, read(bolt, source), kept ? Fixtures.Change.KEPT : change, stops);
         });
+    }
+
+    /** Names the strings, numbers and dates that the bolt may compare with ==. It must follow {@link #name}. */
+    static void nameValues(Object bolt, Map<String, Kept> fields, ComparedValues values) {
+        List<Class<?>> types = after(Traits.COMPARED, fields).flatMap(Sources::load).toList();
+        if (types.isEmpty()) {
+            return;
+        }
+        values.include(types);
+        List<Object> stops = new ArrayList<>();
+        fields.values().stream().map(kept -> kept.field.get()).filter(value -> !values.includes(value)).forEach(stops::add);
+        after(Traits.VALUES, fields).forEach(source -> values.add(source, read(bolt, source), stops));
+        values.add("this", bolt, stops);
+    }
+
+    private static Stream<String> sourcesOf(Map<String, Kept> fields) {
+        return fields.values().stream().flatMap(kept -> kept.choice.traits().sources().stream()).distinct();
+    }
+
+    private static boolean isOfValues(String source) {
+        return source.startsWith(Traits.COMPARED) || source.startsWith(Traits.VALUES);
+    }
+
+    private static Stream<String> after(String prefix, Map<String, Kept> fields) {
+        return sourcesOf(fields).filter(source -> source.startsWith(prefix)).map(source -> source.substring(prefix.length())).sorted();
+    }
+
+    private static Stream<Class<?>> load(String type) {
+        try {
+            return Stream.of(Instances.load(type));
+        } catch (CodecException e) {
+            return Stream.empty(); // No field can hold an object of a class that the JAR lacks.
+        }
     }
 
     private static boolean overlap(String path, String other) {

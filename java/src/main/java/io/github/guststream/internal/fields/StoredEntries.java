@@ -68,7 +68,7 @@ final class StoredEntries {
         path = choice.path();
         store = around.store();
         fixtures = around.originals().fixtures();
-        forms = new KeyForms(choice, fixtures);
+        forms = new KeyForms(choice, around.originals());
         namedTypes = Set.copyOf(choice.traits().namedTypes());
         codec.footprint().requireNames(namedTypes);
         codec.checkClasses();
@@ -238,7 +238,8 @@ final class StoredEntries {
         if (value == null) {
             return null;
         }
-        return decodeEntry(Codec.isPlain(key) ? key : decodeKey(bytes), value); // The bolt may go on to change the object that it has looked for.
+        boolean interchangeable = Codec.isPlain(key) && !forms.isCompared(key);
+        return decodeEntry(interchangeable ? key : decodeKey(bytes), value); // The bolt may go on to change the object that it has looked for.
     }
 
     byte[] readValue(byte[] key) {
@@ -288,7 +289,7 @@ final class StoredEntries {
             if (!recordsKey(slot)) {
                 return codec.encode(slot.value);
             }
-            return codec.encode(new Entry(slot instanceof Slot.Numbered ? slot.key : KeyForms.recordOf(slot.key), slot.value));
+            return codec.encode(new Entry(slot instanceof Slot.Numbered ? slot.key : forms.recordOf(slot.key), slot.value));
         } catch (CodecException e) {
             throw e.in(path);
         }

@@ -79,6 +79,19 @@ public final class Warnings {
                 + " value has a copy of its own", "Keep that object only in a field of the bolt, or make the map a LinkedHashMap, which is stored as a whole.");
     }
 
+    /** Says which objects from {@code prepare} the state cannot keep apart from their copies. That is known once the fields have been restored. */
+    private void identities(FieldState state) {
+        state.originals().fixtures().gaps().forEach((source, reason) -> send(Notice.ofWeakness(new FieldException(String.join(", ", state.paths()),
+                "it may refer to the objects that \"" + source + "\" holds after prepare, and " + reason + ", so some become copies in a restart",
+                "Store the ids of such objects in place of the objects, or give the worker more heap.").describe(component))));
+        String stale = state.originals().successors().takeStale();
+        if (stale != null) {
+            send(Notice.ofWeakness(new FieldException(String.join(", ", state.snapshotFields().keySet()), "a restored instance of " + stale
+                    + " has replaced the one from prepare, to which something that is not kept, such as a gauge, seems to refer still",
+                    "Let that code get the object from the bolt's field at each use.").describe(component)));
+        }
+    }
+
     void leftBehind() {
         once("left behind", List.of(), "it starts from zero beside its stored field state, because auto keeps no field of this version",
                 "The stored state is untouched. Run gust explain for the reason, and name the fields in " + FieldSettings.KEY + ".");
@@ -95,6 +108,9 @@ public final class Warnings {
     }
 
     void afterCommit(FieldState state) {
+        if (given.add("identities")) {
+            identities(state);
+        }
         state.forOtherWriters(this::otherThread);
         state.forSharedParts(this::sharedPart);
         if (state.changingWriteMethod() != null) {

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Finds the strings, numbers and dates in a field that the bolt may compare with ==, and the static fields that may hold constants among them. */
+final class ComparedTypes {
+    private static final String REMARK = "; apart from constants and values from prepare, a restart gives copies of what the bolt may compare with ==";
+
+    private final Heap heap;
+    private final Classes classes;
+    private final Collection<ClassInfo.Method> reached;
+
+    ComparedTypes(Heap heap, Collection<ClassInfo.Method> reached) {
+        this.heap = heap;
+        this.reached = reached;
+        classes = heap.classes;
+    }
+
+    /** Completes the finding of a field that has some data. */
+    Finding addTo(Finding finding, ClassInfo.Field field, Set<Instance> data) {
+        Stream<ClassInfo.Field> inner = data.stream().filter(part -> !Classes.isJdk(part.type)).flatMap(part -> classes.fields(part.type).stream());
+        Stream<String> mentioned = Stream.concat(Stream.of(field), inner).flatMap(each -> each.mentionedTypes().stream());
+        boolean raw = field.mentionedTypes().size() == 1 && isContainer(field.member().type());
+        List<String> types = Stream.concat(mentioned, raw ? Stream.of(Classes.OBJECT) : Stream.empty()).distinct()
+                .flatMap(heap.comparisons::valueTypesIn).map(type -> Traits.COMPARED + type.replace('/', '.')).toList();
+        if (types.isEmpty()) {
+            return finding;
+        }
+        List<String> sources = Stream.concat(types.stream(), staticFields()).toList();
+        return finding.withRemark(finding.canBeKept() ? REMARK : "").with(new Traits(Set.of(), sources, List.of(), List.of(), List.of()));
+    }
+
+    private boolean isContainer(String type) {
+        return classes.is(type, "java/util/Map") || classes.is(type, "java/util/Collection");
+    }
+
+    /** Returns the static fields that the application reads: its own, and those of other classes that have a value. */
+    private Stream<String> staticFields() {
+        return reached.stream().filter(method -> method.statements != null && classes.isOwn(method.member.owner()))
+                .flatMap(method -> method.statements.stream()).filter(statement -> statement.kind() == Statement.Kind.LOAD_STATIC)
+                .map(Statement::member).distinct().filter(this::mayHoldValues).map(this::sourceOf);
+    }
+
+    private boolean mayHoldValues(Member field) {
+        if (Member.isPrimitive(field.type())) {
+            return false;
+        }
+        return classes.isValue(field.type()) || classes.isOwn(field.owner());
+    }
+
+    private String sourceOf(Member field) {
+        ClassInfo.Field declared = classes.field(field.owner(), field.name());
+        String owner = declared == null ? field.owner() : declared.member().owner();
+        return Traits.VALUES + Traits.STATIC + owner.replace('/', '.') + "." + field.name();
+    }
+}
