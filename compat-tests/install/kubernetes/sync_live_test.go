@@ -14,13 +14,14 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kubetest"
 )
 
-// withSettingsFile continues the list of topologies in kubetest.Values.
+// withSettingsFile continues the list of topologies in kubetest.Values. The number of ackers is fixed, because another acker would shift
+// the ids of the tasks, and the test waits for an ack of each id that it has seen.
 const withSettingsFile = `  - name: jar
     image: "localhost/topologies:latest"
     path: /app/topologies.jar
     mainClass: org.gust.compat.ReportedIds
     args: [/settings/workers]
-    config: {gust.state.fields: auto}
+    config: {gust.state.fields: auto, topology.acker.executors: 1}
 extraVolumes: [{name: settings, configMap: {name: settings}}]
 extraVolumeMounts: [{name: settings, mountPath: /settings}]
 `
