@@ -43,6 +43,7 @@ public final class Analysis {
     private final Map<ClassInfo.Method, Set<Phase>> reached;
     private final SetUps setUps;
     private final StoredTypes storedTypes;
+    private final Tools tools;
     /** The changed fields by their paths, including the fields of helpers that are kept whole. */
     private final Map<String, Guards.Place> places = new LinkedHashMap<>();
     /** The paths of the fields that {@code execute} changes only by advancing them, such as iterators. */
@@ -69,6 +70,7 @@ public final class Analysis {
         escapes = new Escapes(heap, bolt);
         setUps = new SetUps(heap, reached);
         storedTypes = new StoredTypes(heap);
+        tools = new Tools(heap);
         shared = data(List.of(heap.statics), List.of(bolt));
     }
 
@@ -116,13 +118,42 @@ public final class Analysis {
         List<Finding> selected = isSpout() ? List.copyOf(found) : Guards.apply(setUps, places, found);
         found.clear();
         selected.forEach(finding -> found.add(isSpout() ? finding : unlessUnstorable(finding.among(selected))));
+        if (!isSpout()) {
+            found.addAll(doubtfulFields("", List.of(bolt), selected));
+        }
         for (String name : heap.statics.fields.keySet()) {
-            boolean changing = changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) || advances(List.of(bolt, heap.statics), name);
+            boolean changing = changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) || advances(List.of(bolt, heap.statics), name)
+                    || alters(List.of(bolt, heap.statics), name);
             if (changing && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
                 found.add(new Finding(Member.simpleName(name), How.NOT_COVERED, "it is static, so all tasks of a worker share it"));
             }
         }
         return found;
+    }
+
+    /** Lists the fields that no finding covers, and whose tools change or whose content is given to unknown code. They do not affect other fields. */
+    private List<Finding> doubtfulFields(String prefix, List<Instance> chain, List<Finding> listed) {
+        Instance owner = last(chain);
+        List<Finding> found = new ArrayList<>();
+        for (ClassInfo.Field field : classes.fields(owner.type)) {
+            String name = classes.key(owner.type, field.member());
+            String path = prefix + name;
+            if (listed.stream().anyMatch(finding -> finding.path().startsWith(path + "."))) {
+                owner.targets(name).forEach(helper -> found.addAll(doubtfulFields(path + ".", append(chain, helper), listed)));
+            } else if (listed.stream().noneMatch(finding -> finding.path().equals(path)) && !isViewOfSibling(chain, name)) {
+                contents(chain, name).stream().filter(object -> !chain.contains(object)).map(this::doubt).filter(Objects::nonNull).findFirst()
+                        .ifPresent(reason -> found.add(new Finding(path, How.NOT_COVERED, reason)));
+            }
+        }
+        return found.stream().distinct().toList();
+    }
+
+    private String doubt(Instance object) {
+        if (!classes.role(object.type).isState()) {
+            return tools.changes(object) ? "execute changes its " + Member.simpleName(object.type) + ", which starts from scratch after a restart" : null;
+        }
+        boolean mayChange = object.exposedTo != null && object.lambda == null && !escapes.isImmutable(object);
+        return mayChange ? "the method " + object.exposedTo + " is not analysed, and may change it" : null;
     }
 
     /** Advice must not end the worker at a commit. */
@@ -151,9 +182,10 @@ public final class Analysis {
         return finding.canBeKept() || finding.how() == How.REFUSED && finding.reason().equals(OTHER_THREAD);
     }
 
-    /** Reports whether the application's code compares a string with a constant by identity, which fails for a decoded copy. */
+    /** Reports whether the application's code compares strings by identity, which fails for a decoded copy. */
     public boolean comparesStrings() {
-        return reached.keySet().stream().anyMatch(method -> method.comparesStrings && classes.isOwn(method.member.owner()));
+        boolean withConstant = reached.keySet().stream().anyMatch(method -> method.comparesStrings && classes.isOwn(method.member.owner()));
+        return withConstant || heap.comparisons.includeStrings();
     }
 
     /** Returns what the bolt does with the mutable values in its tuples. */
@@ -191,16 +223,22 @@ public final class Analysis {
             String name = classes.key(owner.type, field.member());
             Role role = classes.role(field.member().type());
             boolean changing = changes(chain, name, Phase.EXECUTE) || changes(chain, name, Phase.THREAD);
-            boolean view = changing && !owner.isAssigned(name, Phase.EXECUTE) && isViewOfSibling(owner, name);
+            boolean view = !owner.isAssigned(name, Phase.EXECUTE) && refersToSibling(owner, name);
             boolean written = changing && !view;
-            boolean listed = written || advances(chain, name);
+            boolean mayChange = changing || alters(chain, name);
+            boolean altered = mayChange && !isViewOfSibling(chain, name);
+            boolean listed = written || altered || advances(chain, name);
             if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !listed) {
                 continue;
             }
             Finding stateless = withoutState(prefix + name, owner, name, field);
-            places.put(prefix + name, new Guards.Place(field.member(), isStorableTool(chain, name, field)));
+            places.put(prefix + name, new Guards.Place(field.member(), isStorableTool(chain, name, field), data(owner.targets(name), chain)));
             List<Finding> ofField = stateless == null ? wholeOrParts(prefix + name, chain, name, field) : List.of(stateless);
-            ofField.forEach(finding -> found.add(written ? finding : asCursor(finding)));
+            if (written) {
+                found.addAll(ofField);
+            } else {
+                ofField.forEach(finding -> found.add(advances(chain, name) ? asCursor(finding) : asAltered(finding)));
+            }
         }
         return found;
     }
@@ -209,6 +247,12 @@ public final class Analysis {
     private Finding asCursor(Finding finding) {
         cursors.add(finding.path());
         return finding.with(Traits.of(Traits.Flag.NEWLY_SELECTED).andIf(finding.how() == How.REFUSED, Traits.Flag.UNADVISED));
+    }
+
+    /** Releases up to 0.5.0 have not seen that an object is altered. Such a change is often only possible, so it is no reason to refuse the bolt. */
+    private static Finding asAltered(Finding finding) {
+        Finding milder = finding.how() == How.REFUSED ? new Finding(finding.path(), How.NOT_COVERED, finding.reason()) : finding;
+        return milder.with(Traits.of(Traits.Flag.NEWLY_SELECTED));
     }
 
     /** Returns the finding for a field that changes and yet holds no state, or else null. */
@@ -230,10 +274,10 @@ public final class Analysis {
 
     /** A pattern is data that tuples may bring, unless it is compiled once at its first use. */
     private boolean holdsRules(Instance owner, String name, ClassInfo.Field field) {
-        List<String> tools = heap.reach(owner.targets(name), null, object -> object != bolt).stream().map(object -> object.type)
+        List<String> types = heap.reach(owner.targets(name), null, object -> object != bolt).stream().map(object -> object.type)
                 .filter(type -> !classes.role(type).isState()).distinct().toList();
         boolean lazy = field.member().type().equals(REGEX) && setUps.behind(field.member()) != null;
-        return tools.equals(List.of(REGEX)) && !lazy;
+        return types.equals(List.of(REGEX)) && !lazy;
     }
 
     /** Recognizes a flag, and a tool of the JDK that Java serializes, such as a DecimalFormat. */
@@ -420,7 +464,11 @@ public final class Analysis {
     }
 
     private boolean changes(List<Instance> chain, String name, Phase phase) {
-        return last(chain).isAssigned(name, phase) || data(last(chain).targets(name), chain).stream().anyMatch(object -> object.isChanged(phase));
+        return last(chain).isAssigned(name, phase) || data(last(chain).targets(name), chain).stream().anyMatch(object -> object.isWritten(phase));
+    }
+
+    private boolean alters(List<Instance> chain, String name) {
+        return data(last(chain).targets(name), chain).stream().anyMatch(object -> object.isAssigned(Instance.ALTERED, Phase.EXECUTE));
     }
 
     private boolean advances(List<Instance> chain, String name) {
@@ -432,10 +480,14 @@ public final class Analysis {
         return heap.reach(roots, null, object -> !owners.contains(object) && classes.role(object.type).isState());
     }
 
-    /** Returns the data of a field, and the other objects that the field or its data refers to directly. */
+    /**
+     * Returns the data of a field, and the other objects that the field or its data refers to directly. A reference that is only assumed does not
+     * count, because it must neither refuse a field nor change the path under which a helper is stored.
+     */
     private Set<Instance> contents(List<Instance> chain, String name) {
         Set<Instance> all = new LinkedHashSet<>(last(chain).targets(name));
-        data(last(chain).targets(name), List.of(bolt)).forEach(object -> object.fields.values().forEach(field -> all.addAll(field.objects)));
+        heap.reachThrough(last(chain).targets(name), Instance::knownFields, object -> object != bolt && classes.role(object.type).isState())
+                .forEach(object -> object.knownFields().forEach(field -> all.addAll(field.objects)));
         all.remove(bolt);
         return all;
     }
@@ -455,7 +507,25 @@ public final class Analysis {
     }
 
     /** A view or a lambda shows the restored content of the field that it refers to, because snapshots are restored in place. */
-    private boolean isViewOfSibling(Instance owner, String name) {
+    private boolean isViewOfSibling(List<Instance> chain, String name) {
+        Instance owner = last(chain);
+        if (owner.isAssigned(name, Phase.EXECUTE) || !refersToSibling(owner, name)) {
+            return false;
+        }
+        List<Instance> siblings = owner.fields.keySet().stream().filter(other -> !refersToSibling(owner, other))
+                .flatMap(other -> owner.targets(other).stream()).toList();
+        Set<Instance> own = data(owner.targets(name), chain);
+        own.removeAll(data(siblings, chain));
+        return own.stream().noneMatch(Analysis::hasStateOfItsOwn);
+    }
+
+    /** A buffer has a position besides the array that it wraps. */
+    private static boolean hasStateOfItsOwn(Instance object) {
+        boolean onlyShows = !object.targets(Instance.BASE).isEmpty() && !object.type.startsWith("java/nio/");
+        return !onlyShows && object.isChanged(Phase.EXECUTE);
+    }
+
+    private boolean refersToSibling(Instance owner, String name) {
         return !owner.targets(name).isEmpty() && owner.targets(name).stream().allMatch(view -> {
             Stream<Instance> bases = view.lambda == null ? view.targets(Instance.BASE).stream()
                     : view.fields.values().stream().flatMap(captured -> captured.objects.stream());

@@ -10,6 +10,23 @@ record Call(Frame caller, Object site, Phase phase, Member method, List<Node> ar
         return new Call(caller, site, when, target, values, returned, nesting + 1);
     }
 
+    /** Returns the same call in another phase. */
+    Call in(Phase when) {
+        return new Call(caller, site, when, method, arguments, result, nesting);
+    }
+
+    /** Reports whether going through a collection in this call is certainly a part of {@code execute}. */
+    boolean scans() {
+        return phase == Phase.EXECUTE && !caller.context.implicit();
+    }
+
+    /** Lets the call return an argument that it fills, if the types allow that. */
+    void mayReturn(int position) {
+        if (method.parameters().get(position).equals(method.type())) {
+            arguments.get(position).flowTo(result);
+        }
+    }
+
     Instance create(String type) {
         return caller.create(site, type);
     }

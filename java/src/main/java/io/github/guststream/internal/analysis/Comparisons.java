@@ -39,8 +39,11 @@ final class Comparisons {
         searched = heap.node();
     }
 
-    /** Notes a comparison with == or !=. */
-    void add(Statement comparison, List<Node> operands) {
+    /** Notes a comparison with == or != in a method. */
+    void add(ClassInfo.Method method, Statement comparison, List<Node> operands) {
+        if (isShortcut(method, comparison)) {
+            return;
+        }
         operands.forEach(operand -> operand.flowTo(objects));
         List<Variable> all = comparison.operands().stream().flatMap(operand -> operand.definitions(heap.budget).stream()).toList();
         boolean ofValues = comparison.operands().stream().allMatch(operand -> operand.definitions(heap.budget).stream().anyMatch(this::mayBeValue));
@@ -52,6 +55,31 @@ final class Comparisons {
         if (types.isEmpty()) {
             undecided.add(operands);
         }
+    }
+
+    /** The methods equals and compareTo may compare by identity their receiver, and what they go on to compare with equals. */
+    private boolean isShortcut(ClassInfo.Method method, Statement comparison) {
+        if (!ImplicitCalls.NAMES.contains(method.member.name())) {
+            return false;
+        }
+        Set<Object> compared = sources(method, comparison);
+        if (!method.isStatic() && compared.contains(method.parameters.get(0))) {
+            return true;
+        }
+        return method.statements.stream().filter(other -> other.kind() != Statement.Kind.COMPARE && other.member().name().matches("equals?|compare(To)?"))
+                .anyMatch(other -> sources(method, other).containsAll(compared));
+    }
+
+    /** Returns the fields and the getters from which the operands of a statement come, and the variables of its other operands. */
+    private Set<Object> sources(ClassInfo.Method method, Statement statement) {
+        Set<Object> sources = new HashSet<>();
+        statement.operands().forEach(operand -> sources.addAll(operand.definitions(heap.budget)));
+        for (Statement earlier : method.statements) {
+            if (sources.remove(earlier.result())) {
+                sources.add(earlier.member());
+            }
+        }
+        return sources;
     }
 
     /** Notes a collection that compares its keys by identity. */
@@ -99,6 +127,10 @@ final class Comparisons {
             return false;
         }
         return variable.producer == null || classes.role(variable.producer) == Role.DATA;
+    }
+
+    boolean includeStrings() {
+        return valueTypes.contains("java/lang/String");
     }
 
     boolean include(Instance object) {

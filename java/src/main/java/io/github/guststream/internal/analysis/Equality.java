@@ -3,6 +3,7 @@
 package io.github.guststream.internal.analysis;
 
 import io.github.guststream.internal.analysis.Statement.Kind;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** What the byte code shows of a class's methods {@code equals} and {@code hashCode}. */
@@ -15,8 +16,8 @@ public enum Equality {
 
     private static final long STEPS = 100_000;
     private static final int MAX_CALLS = 3;
-    private static final Member EQUALS = Member.of(Classes.OBJECT, "equals", "(Ljava/lang/Object;)Z");
-    private static final Member HASH_CODE = Member.of(Classes.OBJECT, "hashCode", "()I");
+    static final Member EQUALS = Member.of(Classes.OBJECT, "equals", "(Ljava/lang/Object;)Z");
+    static final Member HASH_CODE = Member.of(Classes.OBJECT, "hashCode", "()I");
     private static final String BOX = "java/lang/(Boolean|Byte|Short|Character|Integer|Long|Float|Double)";
     private static final Pattern COMPARES = Pattern.compile(".*\\.(equals|getClass)|.*/common/base/Objects\\.equal|kotlin/jvm/internal/Intrinsics\\.areEqual|"
             + BOX + "\\.(compare|valueOf|doubleToLongBits|floatToIntBits)|.*/builder/EqualsBuilder\\.(<init>|append|isEquals)");
@@ -46,7 +47,11 @@ public enum Equality {
     /** Reports whether an object of a class equals only itself. */
     static boolean isIdentity(Classes classes, String type) {
         ClassInfo.Method equals = classes.resolve(type, EQUALS);
-        return equals == null || equals.member.owner().equals(Classes.OBJECT);
+        if (equals == null || equals.member.owner().equals(Classes.OBJECT)) {
+            return true;
+        }
+        List<Statement> statements = equals.statements == null ? List.of() : equals.statements;
+        return !statements.isEmpty() && statements.stream().allMatch(statement -> statement.kind() == Kind.COMPARE || statement.member().equals(EQUALS));
     }
 
     private static ClassInfo.Method declared(Classes classes, String type, Member wanted) {

@@ -44,6 +44,10 @@ final class FlowCalls {
             site.control.to(target.control(), Edge.CONTROL);
             target.result().copyTo(result);
         }
+        if (site.target.isConstructor()) {
+            // Whoever gets the object may call such a method, which may read the fields of the component.
+            flows.implicitMethodsOf(site.target.owner()).forEach(method -> method.result().content.to(site.operands.get(0).changes, Edge.DATA));
+        }
         ClassInfo.Method resolved = flows.classes.resolve(site.target.owner(), site.target);
         String owner = resolved != null && flows.classes.isOwn(site.target.owner()) ? resolved.member.owner() : site.target.owner();
         if (!flows.classes.isOwn(owner) || targets.isEmpty()) {
@@ -133,7 +137,9 @@ final class FlowCalls {
                 apply(operand, site, action);
             } else if (!flows.classes.isValue(types.get(i))) {
                 result.changes.to(operand.changes, Edge.DATA);
-                if (fills || stores && i == 0) {
+                int position = site.isStatic() ? i : i - 1;
+                boolean filled = position < 0 ? stores : KnownMethods.fills(target, position, flows.classes) && !stores;
+                if (fills || filled) {
                     action.to(operand.changes, Edge.DATA);
                 } else if (stores) {
                     site.operands.get(0).changes.to(operand.changes, Edge.DATA);

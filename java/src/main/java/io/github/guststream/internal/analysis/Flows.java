@@ -79,11 +79,18 @@ final class Flows {
     /** What a collection or a logger gets from an object's own methods follows from that object, which has flowed there too. */
     private boolean isCallback(ClassInfo.Method code) {
         Member member = code.member;
-        if (member.isConstructor() || !isComponent(member.owner()) && member.name().matches("toString|hashCode|equals|compareTo")) {
+        boolean implicit = !isComponent(member.owner()) && ImplicitCalls.NAMES.contains(member.name());
+        if (member.isConstructor() || implicit) {
             return false;
         }
         return classes.supertypes(member.owner()).stream().filter(type -> !classes.isOwn(type)).map(classes::find)
                 .anyMatch(type -> type == null || type.methods().stream().anyMatch(other -> other.member.overrides(member)));
+    }
+
+    /** Returns the followed {@link ImplicitCalls} that a class declares. */
+    Stream<Method> implicitMethodsOf(String type) {
+        return ImplicitCalls.NAMES.stream().flatMap(name -> byName.getOrDefault(name, List.of()).stream())
+                .filter(method -> method.code.member.owner().equals(type));
     }
 
     /** Returns null if the method is not followed. */

@@ -3,14 +3,19 @@
 package io.github.guststream.internal.analysis;
 
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Stands in for the methods that are not analysed. Their arguments escape, unless they only print or compare them. */
 final class ForeignCode {
     private static final Pattern READERS = Pattern.compile("java/lang/(invoke/StringConcatFactory|runtime/\\w+)|java/io/Print(Stream|Writer)|java/text/.*");
+    private static final Pattern CONCATENATION = Pattern.compile("java/lang/(invoke/StringConcatFactory|runtime/\\w+)");
+    private static final Pattern FUNCTIONS = Pattern.compile("java/(util/(function/.*|concurrent/Callable)|time/temporal/Temporal(Query|Adjuster)"
+            + "|io/File(name)?Filter|security/Privileged\\w*Action)");
     /** The JDK's classes that can reach the private fields of an argument. */
     private static final Pattern REFLECTIVE = Pattern.compile("java/lang/(reflect|invoke)/.*|java/util/concurrent/atomic/.*FieldUpdater|javax/script/.*"
             + "|java/beans/.*|(sun|jdk)/.*");
@@ -18,11 +23,13 @@ final class ForeignCode {
     private final Heap heap;
     private final Classes classes;
     private final Interpreter interpreter;
+    private final UnknownMethods unknown;
     private final Set<List<Object>> callbacks = new HashSet<>();
 
-    ForeignCode(Heap heap, Interpreter interpreter) {
+    ForeignCode(Heap heap, Interpreter interpreter, UnknownMethods unknown) {
         this.heap = heap;
         this.interpreter = interpreter;
+        this.unknown = unknown;
         classes = heap.classes;
     }
 
@@ -34,12 +41,16 @@ final class ForeignCode {
             return;
         }
         Role role = classes.role(method.owner());
-        Object place = call.caller().place(call.site());
-        Instance result = heap.unknown(place, "", method.type());
-        call.result().add(result);
-        if (result != null) {
-            noteOrigin(place, method, role);
-            result.createdLater |= call.phase() != Phase.SETUP && StoredTypes.needsName(result.type);
+        read(call);
+        if (role == Role.LOGGER) {
+            unknown.callSuppliers(call);
+        } else if (Classes.isJdk(method.owner())) {
+            callJdk(call, receiver, role);
+        } else {
+            expose(call, receiver, role);
+        }
+        if (receiver != null && !classes.role(receiver.type).isState()) {
+            heap.toolCalls.computeIfAbsent(receiver, unused -> new ArrayList<>()).add(call);
         }
         heap.executeStartsThread |= role == Role.THREAD && call.phase() == Phase.EXECUTE && method.name().matches("start|schedule.*");
         if (role == Role.COLLECTOR) {
@@ -68,6 +79,64 @@ final class ForeignCode {
             String type = method.parameters().get(i);
             boolean concurrent = role == Role.THREAD || role == Role.CONNECTION && type.matches(".*(Callback|Listener|Handler|Watcher)");
             call.arguments().get(i).each(object -> callBack(call, object, type, concurrent ? Phase.THREAD : call.phase()));
+        }
+    }
+
+    /** Stands in for a call that only returns something. */
+    void read(Call call) {
+        Member method = call.method();
+        Object place = call.caller().place(call.site());
+        Instance result = heap.unknown(place, "", method.type());
+        call.result().add(result);
+        if (result != null) {
+            noteOrigin(place, method, classes.role(method.owner()));
+            result.createdLater |= call.phase() != Phase.SETUP && StoredTypes.needsName(result.type);
+        }
+    }
+
+    /** Values, tools and connections return none of the objects that they get, unless they have a function that may do so. */
+    private void callJdk(Call call, Instance receiver, Role role) {
+        Member method = call.method();
+        if (CONCATENATION.matcher(method.owner()).matches()) {
+            return;
+        }
+        boolean hasFunction = method.parameters().stream().anyMatch(FUNCTIONS.asMatchPredicate());
+        if (role == Role.THREAD && method.owner().matches(".*(Future|FutureTask|Stage|ExecutorService)")) {
+            unknown.call(call, receiver, Phase.THREAD);
+        } else if (hasFunction && role != Role.THREAD) {
+            unknown.call(call, null, call.phase());
+        } else {
+            for (int i = 0; i < call.arguments().size(); i++) {
+                if (KnownMethods.fills(method, i, classes)) {
+                    fill(call, call.arguments().get(i), receiver);
+                    call.mayReturn(i);
+                }
+            }
+        }
+    }
+
+    /** An object that is constructed around another changes that one whenever it is used, as a Formatter does. */
+    private static void fill(Call call, Node argument, Instance receiver) {
+        Consumer<Phase> change = phase -> argument.each(target -> target.write(Instance.ALTERED, phase));
+        if (call.method().isConstructor() && receiver != null) {
+            receiver.whenUsed(change);
+        } else {
+            change.accept(call.phase());
+        }
+    }
+
+    /** Notes what the application gives to unknown code. Clients, mappers and Storm are taken to change only the arguments that they read into. */
+    private void expose(Call call, Instance receiver, Role role) {
+        Member method = call.method();
+        if (call.phase() != Phase.EXECUTE || call.caller().libraryDepth > 0) {
+            return;
+        }
+        boolean readsInto = method.name().matches("read|readFully|fill|.*Into|.*ForUpdating");
+        if (role == Role.DATA || readsInto) {
+            call.arguments().forEach(argument -> argument.each(object -> object.exposedTo = method));
+        }
+        if (role == Role.DATA && receiver != null && !Reads.include(method)) {
+            receiver.exposedTo = method;
         }
     }
 
@@ -103,18 +172,6 @@ final class ForeignCode {
         }
     }
 
-    /** A collection calls its overridden methods with its own elements, as a LinkedHashMap does with {@code removeEldestEntry}. */
-    private void passElements(Instance container, Member method, List<Node> arguments) {
-        for (int i = 0; i < arguments.size(); i++) {
-            String type = method.parameters().get(i);
-            if (type.equals(Classes.OBJECT)) {
-                container.elements().flowTo(arguments.get(i));
-            } else if (type.equals(Containers.ENTRY)) {
-                arguments.get(i).each(entry -> container.elements().flowTo(entry.elements()));
-            }
-        }
-    }
-
     private void callBack(Call call, Instance object, String type, Phase phase) {
         if (object.origin != null || object.lambda == null && !classes.isOwn(object.type) || !callbacks.add(List.of(object, type, phase))) {
             return;
@@ -125,9 +182,6 @@ final class ForeignCode {
             if (target == null ? object.lambda != null && Modifier.isAbstract(method.access) : classes.isOwn(target.member.owner())) {
                 object.calledBack = true;
                 List<Node> arguments = method.member.parameters().stream().map(p -> heap.node().add(heap.unknown(object, "", p))).toList();
-                if (Containers.isContainer(object.type, classes) && Containers.changes(method.member)) {
-                    passElements(object, method.member, arguments);
-                }
                 interpreter.dispatch(call.nested(phase, method.member, arguments, heap.escape("passed to " + call.method())), object, object.type);
             }
         });

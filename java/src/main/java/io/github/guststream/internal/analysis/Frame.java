@@ -12,8 +12,12 @@ final class Frame {
     /** Objects are distinguished by the objects that created them, up to this many. */
     static final int MAX_DEPTH = 4;
 
-    /** A static method has the receiver of its caller. Only static methods and the component's own have a call site. */
-    record Context(ClassInfo.Method method, Instance receiver, Object site, Phase phase) {}
+    /**
+     * A static method has the receiver of its caller. Only static methods and the component's own have a call site.
+     *
+     * @param implicit whether it runs within one of the {@link ImplicitCalls}
+     */
+    record Context(ClassInfo.Method method, Instance receiver, Object site, Phase phase, boolean implicit) {}
 
     final Context context;
     final Node result;

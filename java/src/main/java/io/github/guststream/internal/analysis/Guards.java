@@ -4,6 +4,7 @@ package io.github.guststream.internal.analysis;
 
 import io.github.guststream.internal.analysis.Finding.How;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,8 +19,9 @@ final class Guards {
      * A field that {@code execute} changes.
      *
      * @param storable whether it may be kept for the sake of other fields, although it is no state
+     * @param data the objects that it leads to
      */
-    record Place(Member field, boolean storable) {}
+    record Place(Member field, boolean storable, Set<Instance> data) {}
 
     private final SetUps setUps;
     private final Map<String, Place> places;
@@ -38,6 +40,7 @@ final class Guards {
         placed.stream().filter(finding -> !finding.canBeKept() && !finding.reason().equals(Analysis.TEMPORARY))
                 .forEach(finding -> guards.examine(finding.path()));
         placed.stream().filter(Finding::canBeKept).forEach(guards::examineKept);
+        placed.stream().filter(Finding::canBeKept).forEach(guards::examineSkipped);
         return guards.found;
     }
 
@@ -46,7 +49,7 @@ final class Guards {
         if (setUp == null) {
             return;
         }
-        List<String> paths = places.keySet().stream().filter(path -> path.equals(guard) || setUp.fields.contains(places.get(path).field)).toList();
+        List<String> paths = places.keySet().stream().filter(path -> path.equals(guard) || changes(setUp, path)).toList();
         Map<Boolean, List<Finding>> byKept = found.stream().filter(finding -> !finding.reason().equals(Analysis.TEMPORARY))
                 .filter(finding -> paths.stream().anyMatch(path -> covers(finding, path)))
                 .collect(Collectors.partitioningBy(Finding::canBeKept));
@@ -64,6 +67,65 @@ final class Guards {
             replace(new Finding(guard, How.REFUSED, "it guards " + what + ", which would overwrite what is restored, and must run because " + obstacle)
                     .with(Traits.of(Traits.Flag.UNADVISED)));
         }
+    }
+
+    /** A helper whose own fields are listed changes only with one of them. */
+    private boolean changes(SetUps.SetUp setUp, String path) {
+        Place place = places.get(path);
+        boolean hasParts = places.keySet().stream().anyMatch(other -> other.startsWith(path + "."));
+        boolean changesData = !hasParts && !Collections.disjoint(setUp.changed, place.data);
+        return setUp.fields.contains(place.field) || changesData;
+    }
+
+    /** A restored guard skips its set-up, so it is kept only if all that the set-up does is restored too, or need not be done again. */
+    private void examineSkipped(Finding guard) {
+        Member field = places.get(guard.path()).field;
+        boolean testsWhetherSet = SetUps.isFlag(field) || !Member.isPrimitive(field.type());
+        SetUps.SetUp setUp = testsWhetherSet ? setUps.behind(field) : null;
+        if (setUp == null || !setUp.fields.contains(field)) {
+            return;
+        }
+        boolean repeatable = SetUps.isFlag(field) && !changesKeptFields(setUp, guard);
+        String loss = loss(setUp, field, repeatable);
+        if (loss == null || found.stream().anyMatch(finding -> finding.how() == How.REFUSED)) {
+            return;
+        }
+        String reason = "it guards a set-up that a new worker must repeat because " + loss;
+        if (repeatable) {
+            replace(new Finding(guard.path(), How.LEFT_OUT, reason).with(guard.traits()));
+        } else {
+            replace(new Finding(guard.path(), How.REFUSED, reason + ", and that would overwrite what is restored").with(Traits.of(Traits.Flag.UNADVISED)));
+        }
+    }
+
+    private boolean changesKeptFields(SetUps.SetUp setUp, Finding guard) {
+        return found.stream().filter(other -> other.canBeKept() && !other.path().equals(guard.path()))
+                .anyMatch(other -> places.keySet().stream().anyMatch(path -> covers(other, path) && changes(setUp, path)));
+    }
+
+    /**
+     * Returns what a set-up does that no restore brings back, or null. Code that runs again and again loses only what it prepares.
+     * A field that is not kept has a finding of its own, so it counts only if the set-up can be repeated without harm.
+     */
+    private String loss(SetUps.SetUp setUp, Member guard, boolean repeatable) {
+        if (setUp.preparation != null) {
+            return "it uses " + setUp.preparation;
+        } else if (!setUps.isSetOnce(guard)) {
+            return null;
+        } else if (setUp.staticField != null) {
+            return "it assigns " + setUp.staticField;
+        } else if (!repeatable) {
+            return null;
+        }
+        return found.stream().filter(Guards::isLost).map(Finding::path).filter(path -> places.containsKey(path) && changes(setUp, path))
+                .findFirst().map(path -> "the field " + path + " is not kept").orElse(null);
+    }
+
+    private static boolean isLost(Finding finding) {
+        if (finding.how() == How.NOT_COVERED) {
+            return !finding.reason().equals(Analysis.TEMPORARY);
+        }
+        return finding.reason().equals(Uses.CLOCK);
     }
 
     /** A guard that is state anyway is restored, so the objects that only its set-up creates would be missing unless they are kept too. */
@@ -110,6 +172,8 @@ final class Guards {
     private String obstacle(SetUps.SetUp setUp, List<Finding> unkept) {
         if (setUp.effect != null) {
             return "it uses " + setUp.effect;
+        } else if (setUp.preparation != null) {
+            return "it uses " + setUp.preparation;
         }
         return unkept.stream().filter(finding -> !finding.isLeftOut() && !places.get(finding.path()).storable).findFirst()
                 .map(finding -> "the field " + finding.path() + " cannot be stored").orElse(null);

@@ -5,6 +5,7 @@ package io.github.guststream.internal.analysis;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -14,7 +15,9 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The abstract objects of one component, and the work that remains until their references are complete. */
 final class Heap {
@@ -40,10 +43,15 @@ final class Heap {
     final Set<Object> input = new HashSet<>();
     /** The calls that {@link Containers} has stood in for, by their receivers. */
     final Map<Instance, Set<Member>> containerCalls = new LinkedHashMap<>();
+    /** The calls of tools and connections, by their receivers. */
+    final Map<Instance, List<Call>> toolCalls = new HashMap<>();
+    /** The operands of the application's stores and calls during {@code execute}, in all contexts, by the results of those statements. */
+    final Map<Variable, List<List<Node>>> operands = new HashMap<>();
     final Comparisons comparisons;
     boolean executeStartsThread;
 
     private final Map<List<Object>, Instance> objects = new HashMap<>();
+    private final Map<Phase, Node> given = new EnumMap<>(Phase.class);
     private final Queue<Runnable> work = new ArrayDeque<>();
 
     Heap(Classes classes, Budget budget) {
@@ -70,6 +78,11 @@ final class Heap {
 
     Node escape(String how) {
         return escapes.computeIfAbsent(how, unused -> node());
+    }
+
+    /** Returns the objects that the JDK or other code that is not analysed gets in a phase. */
+    Node given(Phase phase) {
+        return given.computeIfAbsent(phase, unused -> node());
     }
 
     Collection<Instance> objects() {
@@ -127,6 +140,11 @@ final class Heap {
 
     /** Returns the admitted objects that can be reached from some roots through admitted objects, without using one field, which may be null. */
     Set<Instance> reach(Collection<Instance> roots, Node without, Predicate<Instance> admitted) {
+        return reachThrough(roots, object -> object.fields.values().stream().filter(field -> field != without), admitted);
+    }
+
+    /** Returns the admitted objects that can be reached from some roots through certain fields of admitted objects. */
+    Set<Instance> reachThrough(Collection<Instance> roots, Function<Instance, Stream<Node>> fields, Predicate<Instance> admitted) {
         Set<Instance> found = new LinkedHashSet<>();
         Deque<Instance> open = new ArrayDeque<>(roots);
         while (!open.isEmpty()) {
@@ -134,7 +152,7 @@ final class Heap {
             budget.spend(1);
             if (!found.contains(next) && admitted.test(next)) {
                 found.add(next);
-                next.fields.values().stream().filter(field -> field != without).forEach(field -> open.addAll(field.objects));
+                fields.apply(next).forEach(field -> open.addAll(field.objects));
             }
         }
         return found;

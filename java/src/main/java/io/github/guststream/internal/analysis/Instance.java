@@ -2,20 +2,34 @@
 
 package io.github.guststream.internal.analysis;
 
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Stands for all objects that one instruction creates in one context, or that come from one place in code that is not analysed. */
 final class Instance {
-    /** The elements of an array or a collection, or the values of a map. Like the next four, it is a field that no class can declare. */
+    /** The elements of an array or a collection, or the values of a map. Like the following names, it is a field that no class can declare. */
     static final String ELEMENTS = "[elements";
     static final String KEYS = "[keys";
     /** The object of which this one is a view, an iterator or an entry. */
     static final String BASE = "[base";
     /** The functions that a container keeps, such as its comparator. */
     static final String FUNCTION = "[function";
+    /** The other objects that it refers to, and does not change. */
+    static final String WRAPPED = "[wrapped";
+    /** The objects that it may refer to, and of which it may be a view. */
+    static final String HELD = "[held";
+    /** The arguments of its unknown methods, which it may have kept. */
+    static final String TAKEN = "[taken";
+    /** The map that a lookup in this one reorders. */
+    static final String REORDERED = "[reordered";
+    /** It is written by a change that the name of its method does not show. Releases up to 0.5.0 have not seen such changes. */
+    static final String ALTERED = "[altered";
     /** The same object of an unknown class, under the other types to which it is cast. */
     static final String CASTS = "[casts";
     /** The type of the one primitive that is followed: a result of System.nanoTime. */
@@ -50,7 +64,13 @@ final class Instance {
     /** One of its methods that is called and not analysed, or null. */
     Member unseenMethod;
 
+    /** A method that is not analysed, and to which {@code execute} gives it, or null. */
+    Member exposedTo;
+
     private final Heap heap;
+    private final Set<Phase> uses = EnumSet.noneOf(Phase.class);
+    private final List<Consumer<Phase>> onUse = new ArrayList<>(0);
+    private Node passed;
 
     Instance(Heap heap, String type, Map<String, Node> fields) {
         this.heap = heap;
@@ -60,7 +80,7 @@ final class Instance {
     }
 
     boolean isFunction() {
-        return lambda != null || composed;
+        return composed ? !type.equals(Callbacks.COMPARATOR) : lambda != null;
     }
 
     Node field(String name) {
@@ -69,6 +89,11 @@ final class Instance {
 
     Set<Instance> targets(String name) {
         return fields.containsKey(name) ? fields.get(name).objects : Set.of();
+    }
+
+    /** Returns its fields without those that are only assumed of unknown methods. */
+    Stream<Node> knownFields() {
+        return fields.keySet().stream().filter(name -> !name.equals(HELD) && !name.equals(TAKEN)).map(fields::get);
     }
 
     /** Returns a field for reading. An unknown object holds further unknown objects. */
@@ -84,8 +109,43 @@ final class Instance {
         return field(KEYS);
     }
 
+    /** Returns what it passes to its functions without holding it, such as the argument of a lookup. */
+    Node passed() {
+        if (passed == null) {
+            passed = new Node(heap);
+        }
+        return passed;
+    }
+
+    /** Notes that code which is not analysed gets it. */
+    void use(Phase phase) {
+        if (uses.add(phase)) {
+            onUse.forEach(listener -> heap.later(() -> listener.accept(phase)));
+        }
+    }
+
+    boolean isUsed(Phase phase) {
+        return uses.contains(phase);
+    }
+
+    /** The listener gets each phase of a {@link #use} once. */
+    void whenUsed(Consumer<Phase> listener) {
+        heap.budget.spend(1);
+        onUse.add(listener);
+        uses.forEach(phase -> heap.later(() -> listener.accept(phase)));
+    }
+
+    /** Lets it refer to some objects, which are used whenever it is. */
+    void wrap(Node objects) {
+        objects.flowTo(field(WRAPPED));
+        whenUsed(phase -> objects.flowTo(heap.given(phase)));
+    }
+
     void write(String name, Phase phase) {
         changedLater |= phase != Phase.SETUP;
+        if (fields.containsKey(HELD) && !isAssigned(name, phase)) {
+            field(HELD).each(held -> held.write(ALTERED, phase));
+        }
         initialize(name, phase);
     }
 
@@ -98,6 +158,11 @@ final class Instance {
 
     boolean isAssigned(String name, Phase phase) {
         return writes.getOrDefault(name, Set.of()).contains(phase);
+    }
+
+    /** Reports whether it changes other than by being {@link #ALTERED}. */
+    boolean isWritten(Phase phase) {
+        return writes.keySet().stream().anyMatch(name -> !name.equals(ALTERED) && isAssigned(name, phase));
     }
 
     boolean isChanged(Phase phase) {

@@ -7,6 +7,7 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -46,23 +47,33 @@ final class Interpreter {
         classes = heap.classes;
         callbacks = new Callbacks(heap, this);
         constructors = new Constructors(classes, heap.budget);
-        containers = new Containers(heap, callbacks);
-        foreign = new ForeignCode(heap, this);
+        UnknownMethods unknown = new UnknownMethods(heap, callbacks);
+        containers = new Containers(heap, callbacks, unknown);
+        foreign = new ForeignCode(heap, this, unknown);
     }
 
     /** Analyses the life of a bolt or a spout, and returns it. */
     Instance run(String type) {
+        Instance component = followKnownObjects(type);
+        while (!emptyFields.isEmpty() || !emptyReceivers.isEmpty()) {
+            (emptyFields.isEmpty() ? emptyReceivers : emptyFields).remove().run();
+            heap.settle();
+        }
+        return component;
+    }
+
+    /** Does the first part of {@link #run}, which assumes nothing about the fields and the receivers for which the code shows no object. */
+    Instance followKnownObjects(String type) {
         Instance component = heap.at(this, type);
-        root = new Frame(heap, new Frame.Context(null, component, null, Phase.SETUP), 0);
+        root = new Frame(heap, new Frame.Context(null, component, null, Phase.SETUP, false), 0);
+        for (Phase phase : EnumSet.complementOf(EnumSet.of(Phase.SETUP))) {
+            ImplicitCalls.follow(heap, this, new Frame(heap, new Frame.Context(null, component, null, phase, true), 0));
+        }
         construct(component);
         classes.methods(type).map(method -> method.member).filter(method -> method.owner().matches("org/apache/storm/((task|topology|spout)/)?I\\w+"))
                 .forEach(method -> dispatch(entry(method, phaseOf(method), i -> heap.node().add(heap.unknown(method, "", method.parameters().get(i)))),
                         component, type));
         heap.settle();
-        while (!emptyFields.isEmpty() || !emptyReceivers.isEmpty()) {
-            (emptyFields.isEmpty() ? emptyReceivers : emptyFields).remove().run();
-            heap.settle();
-        }
         return component;
     }
 
@@ -117,6 +128,9 @@ final class Interpreter {
         Phase phase = frame.context.phase();
         List<Node> in = statement.operands().stream().map(frame::node).toList();
         Node out = frame.node(statement.result());
+        if (phase == Phase.EXECUTE && isOwn(frame)) {
+            heap.operands.computeIfAbsent(statement.result(), unused -> new ArrayList<>(1)).add(in);
+        }
         switch (statement.kind()) {
             case NEW -> {
                 Node holder = out;
@@ -159,9 +173,8 @@ final class Interpreter {
             case RETURN -> in.get(0).flowTo(frame.result);
             case THROW -> in.get(0).flowTo(heap.escape("thrown in an exception"));
             case COMPARE -> {
-                // The method equals compares by identity only as a shortcut.
-                if (isOwn(frame) && !member.name().equals("equals")) {
-                    heap.comparisons.add(statement, in);
+                if (isOwn(frame)) {
+                    heap.comparisons.add(frame.context.method(), statement, in);
                 }
             }
             default -> {
@@ -240,7 +253,8 @@ final class Interpreter {
                 constantsOf(owner).each(constant -> dispatch(call, constant, constant.type));
             }
             emptyReceivers.add(() -> {
-                if (receivers.objects.isEmpty()) {
+                if (receivers.objects.isEmpty() && !call.caller().context.implicit()) {
+                    give(call, null);
                     foreign.call(call, null);
                 }
             });
@@ -285,23 +299,39 @@ final class Interpreter {
         boolean hasCode = target != null && target.statements != null && target.isStatic() == (receiver == null);
         if (hasCode && classes.isOwn(target.member.owner())) {
             enter(call, receiver, target, 0);
-        } else if (Callbacks.composes(call.method())) {
-            callbacks.compose(call, receiver);
+        } else if (callbacks.composes(target)) {
+            callbacks.compose(call, receiver, target.member);
         } else if (containers.covers(type, call.method(), target)) {
+            give(call, receiver);
             containers.call(call, receiver);
             foreign.subclass(call, receiver);
+        } else if (call.caller().context.implicit()) {
+            give(call, receiver);
+            foreign.read(call);
         } else if (hasCode && classes.role(type) == Role.DATA && !target.member.owner().matches("org/apache/storm/\\w+/Shell(Bolt|Spout)")
                 && (call.caller().libraryDepth < maxLibraryDepth || receiver == root.context.receiver())) {
             enter(call, receiver, target, call.caller().libraryDepth + (call.method().isConstructor() && receiver == call.caller().context.receiver() ? 0 : 1));
         } else {
+            give(call, receiver);
             foreign.call(call, receiver);
             foreign.subclass(call, receiver);
         }
     }
 
+    /** The constructor of Object, which every object passes, calls nothing. */
+    private void give(Call call, Instance receiver) {
+        Node given = heap.given(call.phase());
+        if (!call.method().isConstructor() && !call.method().name().equals("getClass")) {
+            given.add(receiver);
+        }
+        if (!KnownMethods.returnsArgument(call.method())) {
+            call.arguments().forEach(argument -> argument.flowTo(given));
+        }
+    }
+
     private void enter(Call call, Instance receiver, ClassInfo.Method target, int libraryDepth) {
         Frame.Context context = new Frame.Context(target, receiver == null ? call.caller().context.receiver() : receiver,
-                receiver == null || receiver == root.context.receiver() ? call.site() : null, call.phase());
+                receiver == null || receiver == root.context.receiver() ? call.site() : null, call.phase(), call.caller().context.implicit());
         Frame frame = frames.computeIfAbsent(context, unused -> {
             Frame created = new Frame(heap, context, libraryDepth);
             heap.later(() -> target.statements.forEach(statement -> interpret(created, statement)));

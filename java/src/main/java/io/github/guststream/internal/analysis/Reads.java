@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 final class Reads {
     /** The objects of these classes hold nothing that a call uses up, or serve for one call only. */
     private static final Pattern OWNERS = Pattern.compile("\\[.*|java/lang/(Object|Record|Enum|Number|Comparable|CharSequence)"
-            + "|java/util/((stream|spi|jar|zip|prefs)/.*|Optional\\w*|Comparator|Base64.*|Currency|HexFormat|\\w*(ResourceBundle|TimeZone)|ServiceLoader.*"
+            + "|java/util/(stream/\\w+|(spi|jar|prefs)/.*|Optional\\w*|Comparator|Base64.*|Currency|HexFormat|\\w*(ResourceBundle|TimeZone)|ServiceLoader.*"
             + "|Observ\\w+|concurrent/(TimeUnit|Callable|ThreadFactory|Flow.*))");
     private static final Pattern PREFIXED = Pattern.compile("(get|is|to|has|as|contains|peek|forEach(?!Remaining)|first|last|floor|ceiling|higher|lower"
             + "|head|tail|sub|descending|navigable|sequenced|search|reduce|compare|codePoint|store|await)([A-Z].*)?");
@@ -19,6 +19,7 @@ final class Reads {
             + "|ensureCapacity|trimToSize|\\w+Value|sum|cardinality|intersects|(next|previous)(Index|SetBit|ClearBit)|indexOf|element(At|s)?|copyInto"
             + "|keys|values|(key|entry)Set|iterator|listIterator|spliterator|stream|parallelStream|reversed|comparator|characteristics|estimateSize"
             + "|after|before|charAt|chars|codePoints|offsetByCodePoints|substring|list|save|(stringP|p)ropertyNames|refersTo"
+            + "|count|inverse|entries|(element|cell)Set|(row|column|opt)([A-Z]\\w*)?"
             + "|array(Offset)?|duplicate|slice|alignedSlice|alignmentOffset|mismatch|order|delimiter|locale|radix|match|ioException");
     private static final Pattern BUFFERS = Pattern.compile("java/nio/\\w*Buffer");
 

@@ -21,6 +21,9 @@ final class SetUps {
     private static final Pattern OUTWARD = Pattern.compile("java/(lang/(System\\.(set|load).*|Runtime\\..*|Class\\.forName)|sql/.*|nio/file/Files\\..*"
             + "|io/File\\.(mkdir|create|delete).*)|javax/.*|.*Context\\.(register|set|add).*|.*[mM]etric.*");
 
+    private static final Pattern PREPARES = Pattern.compile("(connect|open|init|start|register|subscribe|login|auth|configure|load|schedule).*"
+            + "|set(AutoCommit|Property|Default|\\w*Timeout|(Task|Executor)Data)");
+
     /** What the code behind one guard does. */
     static final class SetUp {
         /** The fields that it assigns or fills, and those that it assigns. */
@@ -28,15 +31,27 @@ final class SetUps {
         final Set<Member> assigned = new HashSet<>();
         /** One of its calls whose effect no field records, or null. */
         Member effect;
+        /** The objects that it changes, through whatever reference, and the objects of which those are views. */
+        final Set<Instance> changed = new HashSet<>();
+        /** A call that prepares a tool, a connection, an object of unknown code or the worker for later calls, or null. */
+        Member preparation;
+        /** A static field that it assigns, or null. */
+        Member staticField;
+        private final Set<Variable> stores = new HashSet<>();
         private final Set<ClassInfo.Method> entered = new HashSet<>();
 
         private void add(SetUp other) {
             fields.addAll(other.fields);
             assigned.addAll(other.assigned);
             effect = effect == null ? other.effect : effect;
+            changed.addAll(other.changed);
+            stores.addAll(other.stores);
+            preparation = preparation == null ? other.preparation : preparation;
+            staticField = staticField == null ? other.staticField : staticField;
         }
     }
 
+    private final Heap heap;
     private final Classes classes;
     private final Budget budget;
     private final Map<String, List<ClassInfo.Method>> byName;
@@ -45,6 +60,7 @@ final class SetUps {
     private final Map<Member, SetUp> byFlag = new HashMap<>();
 
     SetUps(Heap heap, Map<ClassInfo.Method, Set<Phase>> reached) {
+        this.heap = heap;
         classes = heap.classes;
         budget = heap.budget;
         byName = reached.keySet().stream().filter(method -> reached.get(method).contains(Phase.EXECUTE) && classes.isOwn(method.member.owner()))
@@ -61,6 +77,18 @@ final class SetUps {
         return byGuard.get(guard) == null ? byFlag.get(guard) : byGuard.get(guard);
     }
 
+    /** Reports whether {@code execute} assigns a flag only within its set-up, or in one place. A flag that it also resets is part of its logic. */
+    boolean isSetOnce(Member guard) {
+        List<Variable> stores = byName.values().stream().flatMap(List::stream).flatMap(method -> method.statements.stream())
+                .filter(statement -> statement.kind() == Kind.STORE && guard.equals(declared(statement.member()))).map(Statement::result).toList();
+        boolean neverReset = stores.size() <= 1 || behind(guard).stores.containsAll(stores);
+        return isFlag(guard) && neverReset;
+    }
+
+    static boolean isFlag(Member field) {
+        return FLAG.matcher(field.type()).matches();
+    }
+
     private boolean tests(List<Statement> statements, Member guard, boolean throughGetters) {
         budget.spend(1);
         if (statements.stream().anyMatch(statement -> statement.kind() == Kind.LOAD && guard.equals(declared(statement.member())))) {
@@ -71,7 +99,7 @@ final class SetUps {
     }
 
     private void examine(Jumps.Condition condition, Member guard) {
-        boolean flag = FLAG.matcher(guard.type()).matches();
+        boolean flag = isFlag(guard);
         // A number that is compared and assigned is a counter or a deadline, and a cache that is filled stays as it is.
         Predicate<SetUp> sets = way -> flag ? way.fields.contains(guard) : way.assigned.contains(guard) && !classes.isValue(guard.type());
         SetUp first = follow(condition.first());
@@ -81,6 +109,7 @@ final class SetUps {
             byGuard.computeIfAbsent(guard, unused -> new SetUp()).add(setting);
         } else if (flag) {
             first.fields.removeIf(field -> !first.assigned.contains(field) || classes.isValue(field.type()));
+            first.changed.clear();
             first.effect = first.effect == null ? second.effect : first.effect;
             byFlag.computeIfAbsent(guard, unused -> new SetUp()).add(first);
         }
@@ -103,14 +132,65 @@ final class SetUps {
             } else if (statement.kind() == Kind.STORE && !inConstructor) {
                 found.fields.add(loaded.getOrDefault(arrayOf(statement), declared(member)));
                 found.assigned.add(declared(member));
+                found.stores.add(statement.result());
             } else if (isCall(statement) && Containers.changes(member) && !statement.operands().isEmpty()) {
                 found.fields.add(loaded.getOrDefault(statement.operands().get(0), member));
             }
             if (found.effect == null && hasEffect(statement)) {
                 found.effect = member;
             }
+            if (!inConstructor || isCall(statement)) {
+                noteChanges(statement, found);
+            }
             targets(statement).stream().filter(found.entered::add).forEach(target -> follow(target.statements, target.member.isConstructor(), found));
         }
+    }
+
+    private void noteChanges(Statement statement, SetUp found) {
+        Member member = statement.member();
+        if (statement.kind() == Kind.STORE) {
+            operand(statement, 0).forEach(found.changed::add);
+        } else if (statement.kind() == Kind.STORE_STATIC) {
+            found.staticField = member;
+        } else if (isCall(statement) && targets(statement).isEmpty() && !member.isConstructor()) {
+            int first = statement.kind() == Kind.CALL_STATIC ? 0 : 1;
+            for (int i = 0; i < statement.operands().size(); i++) {
+                boolean named = i == 0 && Containers.changes(member);
+                if (named || (i < first ? !Reads.include(member) : KnownMethods.fills(member, i - first, classes))) {
+                    operand(statement, i).filter(object -> object.advanced || object.isChanged(Phase.EXECUTE)).forEach(object -> addWithBases(object, found));
+                }
+            }
+            if (prepares(statement)) {
+                found.preparation = member;
+            }
+        }
+    }
+
+    private static void addWithBases(Instance object, SetUp found) {
+        if (found.changed.add(object) && object.isChanged(Phase.EXECUTE)) {
+            object.targets(Instance.BASE).forEach(base -> addWithBases(base, found));
+        }
+    }
+
+    /** A call that only sends or writes something prepares nothing, because its effect outlives the worker. */
+    private boolean prepares(Statement call) {
+        Member member = call.member();
+        boolean isStatic = call.kind() == Kind.CALL_STATIC;
+        if (!isStatic && operand(call, 0).allMatch(object -> object.createdLater)) {
+            return false; // An object that the set-up has created is judged with the field that gets it.
+        }
+        Role role = classes.role(member.owner());
+        boolean external = role == Role.CONNECTION || role == Role.THREAD || role == Role.CONTEXT;
+        boolean ofWorker = member.owner().matches("java/lang/(System|Runtime)");
+        boolean unseen = !isStatic && operand(call, 0).anyMatch(object -> member.equals(object.exposedTo));
+        boolean beyondFields = external || ofWorker || unseen;
+        return beyondFields ? PREPARES.matcher(member.name()).matches() : Tools.configures(member, classes);
+    }
+
+    private Stream<Instance> operand(Statement statement, int position) {
+        List<List<Node>> contexts = heap.operands.getOrDefault(statement.result(), List.of());
+        budget.spend(contexts.size());
+        return contexts.stream().flatMap(operands -> operands.get(position).objects.stream());
     }
 
     private static Variable arrayOf(Statement store) {

@@ -16,11 +16,17 @@ final class StreamCollectors {
         this.callbacks = callbacks;
     }
 
+    /** A collector keeps its functions and the other collectors, and runs them whenever it is used. */
     void create(Call call) {
-        String name = call.method().name();
-        List<String> types = call.method().parameters();
         Instance collector = call.create(TYPE);
         call.result().add(collector);
+        call.arguments().forEach(collector::wrap);
+        callbacks.nowAndWhenUsed(call, collector, later -> run(later, collector));
+    }
+
+    private void run(Call call, Instance collector) {
+        String name = call.method().name();
+        List<String> types = call.method().parameters();
         Node input = collector.keys();
         Node values = heap.node();
         if (name.matches("counting|joining")) {
@@ -32,15 +38,18 @@ final class StreamCollectors {
             collect(call.arguments().get(0), input, values);
             callbacks.apply(call, 1, values, values, collector.elements());
             return;
-        } else if (name.equals("reducing") && types.size() > 1) {
-            reduce(call, input, collector.elements());
+        } else if (name.equals("reducing")) {
+            call.arguments().get(0).flowTo(values);
+            callbacks.apply(call, 1, input, input, values);
+            callbacks.apply(call, 2, values, values, values);
+            values.flowTo(collector.elements());
             return;
         }
         boolean toMap = name.matches("to.*Map");
         Node keys = toMap || name.matches("(grouping|partitioning)By.*") ? heap.node() : values;
         for (int i = 0; i < types.size(); i++) {
             if (types.get(i).equals(TYPE)) {
-                collect(call.arguments().get(i), input, keys == values ? collector.elements() : values);
+                collect(call.arguments().get(i), name.equals("mapping") ? values : input, keys == values ? collector.elements() : values);
             } else if (types.get(i).endsWith("/Supplier")) {
                 Node supplied = heap.node();
                 callbacks.apply(call, i, input, input, supplied);
@@ -58,24 +67,15 @@ final class StreamCollectors {
             values.add(group);
         }
         String collection = name.matches("to.*Set") ? "java/util/Set" : "java/util/Collection";
-        String ofValues = name.matches("m..By|reducing") ? "java/util/Optional" : collection;
+        String ofValues = name.matches("m..By") ? "java/util/Optional" : collection;
         collector.elements().add(call.create(keys == values ? ofValues : Containers.MAP));
         collector.elements().each(result -> {
             keys.flowTo(result.keys());
             values.flowTo(result.elements());
+            if (toMap) {
+                result.elements().flowTo(values); // The values that a supplied map has already are merged too.
+            }
         });
-    }
-
-    /** The arguments are a first result, perhaps a function that maps the input, and one that combines two results. */
-    private void reduce(Call call, Node input, Node results) {
-        int last = call.arguments().size() - 1;
-        call.arguments().get(0).flowTo(results);
-        if (last == 1) {
-            input.flowTo(results);
-        } else {
-            callbacks.apply(call, 1, input, input, results);
-        }
-        callbacks.apply(call, last, results, results, results);
     }
 
     static void collect(Node collectors, Node input, Node results) {

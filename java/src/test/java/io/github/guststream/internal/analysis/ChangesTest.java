@@ -89,7 +89,7 @@ class ChangesTest {
         expect("Tools", "counters NOT_COVERED", "Random r = new Random(); java.text.DateFormat f = new java.text.SimpleDateFormat();"
                 + "org.apache.storm.metric.api.MultiCountMetric metric = new org.apache.storm.metric.api.MultiCountMetric();"
                 + "Map<String, com.codahale.metrics.Counter> counters = new HashMap<>();", "",
-                "r.setSeed(1); f.setLenient(true); metric.scope(k).incr(); counters.computeIfAbsent(k, x -> new com.codahale.metrics.Counter()).inc();");
+                "r.setSeed(1); f.format(r.nextLong()); metric.scope(k).incr(); counters.computeIfAbsent(k, x -> new com.codahale.metrics.Counter()).inc();");
         expect("LazySocket", "s NOT_COVERED, n LEFT_OUT", "java.net.Socket s; int n;", "", "if (s == null) s = new java.net.Socket(); n++;");
         expect("Clock", "due NOT_COVERED, spent LEFT_OUT", "long due, spent;", "",
                 "long now = System.nanoTime(); due = now + 5; spent = System.nanoTime() - now;");

@@ -176,7 +176,7 @@ class EscapeTest {
         expect(How.PINNED_MAP, "lend", "Lent", LISTS + "static native List<String> lend();", "", "m.put(k, lend());");
         expect(How.PINNED_MAP, "register", "Unseen", "static class V { int n; native void register(); } Map<String, V> m = new HashMap<>();", "",
                 "m.computeIfAbsent(k, x -> new V()).register();");
-        expect(How.PINNED_MAP, "toString", "KeptByText", "static V last; static class V { int n; public String toString() { last = this; return \"\"; } } "
+        expect(How.SNAPSHOT, "static field", "KeptByText", "static V last; static class V { int n; public String toString() { last = this; return \"\"; } } "
                 + "Map<String, V> m = new HashMap<>();", "", "m.computeIfAbsent(k, x -> new V()).n++; LOG.info(\"{}\", m);");
         expect(How.TRACKED_MAP, "", "PlainText", "static class V { int n; public String toString() { return String.format(\"%d\", n); } } "
                 + "Map<String, V> m = new HashMap<>();", "", "m.computeIfAbsent(k, x -> new V()).n++; LOG.info(\"{}\", m);");
