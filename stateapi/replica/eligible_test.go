@@ -74,9 +74,75 @@ func TestAStaleReplicaIsKeptUntilItsSuccessorIsComplete(t *testing.T) {
 	s.decide()
 	s.goOnWithoutB()
 	s.expectAwaited()
+	s.live("a", "b", "c")
+	s.decide()
 	s.expectKept("b", true)
 	s.reportInSync()
 	s.expectKept("b", false)
+}
+
+// replacedWhileDead returns a state whose replica on the dead host b has a complete successor on c.
+func replacedWhileDead(t *testing.T) *scenario {
+	t.Helper()
+	s := replicated(t)
+	s.live("a", "c")
+	s.decide()
+	s.reportInSync()
+	s.expectAwaited("c")
+	return s
+}
+
+// expectStaleHolders checks the supervisors whose stale data an operator can choose.
+func (s *scenario) expectStaleHolders(want ...replica.Peer) {
+	s.t.Helper()
+	if diff := cmp.Diff(want, s.record.StaleHolders(s.view.Live)); diff != "" {
+		s.t.Errorf("the holders of stale data (-want +got):\n%s", diff)
+	}
+}
+
+func TestAReplacedReplicaIsKeptIfItsHostReturnsAfterTheLossOfAllOthers(t *testing.T) {
+	t.Parallel()
+	s := replacedWhileDead(t)
+	s.live("b")
+	s.view.Home = "b"
+	s.decide()
+	s.expectKept("b", true)
+	s.expectStaleHolders("b")
+}
+
+func TestOnlyTheLastDeadHostOfAReplacedReplicaStaysListed(t *testing.T) {
+	t.Parallel()
+	s := replacedWhileDead(t)
+	s.live("a", "d")
+	s.decide()
+	s.reportInSync()
+	s.expectKept("b", false)
+	s.expectKept("c", true)
+}
+
+func TestAReplacedPrimaryKeepsItsDataUntilItReturnsToCompleteReplicas(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		live []replica.Peer
+		kept bool
+	}{
+		"the others work":     {[]replica.Peer{"a", "b", "c"}, false},
+		"the others are lost": {[]replica.Peer{"a"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := replicated(t)
+			s.live("b", "c")
+			s.view.Home = "c"
+			s.decide()
+			s.decide(replica.Report{From: "c", HasState: true})
+			s.live(test.live...)
+			s.decide()
+			if got := s.record.Config.KeepsStalePrimary("a"); got != test.kept {
+				t.Errorf("the former primary must keep its data: %t, want %t", got, test.kept)
+			}
+		})
+	}
 }
 
 func TestOnlyAnOperatorChoosesAStaleReplica(t *testing.T) {
@@ -89,9 +155,7 @@ func TestOnlyAnOperatorChoosesAStaleReplica(t *testing.T) {
 	s.view.Home = "b"
 	s.decide()
 	s.expectPrimary("a", true, 7, "a")
-	if diff := cmp.Diff([]replica.Peer{"b"}, s.record.StaleHolders(s.view.Live)); diff != "" {
-		t.Errorf("the holders of stale data (-want +got):\n%s", diff)
-	}
+	s.expectStaleHolders("b")
 	s.decide(replica.Report{Keep: replica.KeepStale, Seen: s.record.Config.Stamp()})
 	s.expectPrimary("b", false, 7)
 }

@@ -58,6 +58,9 @@ func (c Config) KeepsStalePrimary(p Peer) bool { return slices.Contains(c.StaleP
 
 // withoutReplacedData stops listing the eligible and stale data that complete replicas have replaced, so that its supervisors delete it. c
 // must be Opened.
+//
+// The newest data on a dead supervisor stays listed as stale. That supervisor can delete the data only after its return, and the replicas
+// that replaced the data may be lost by then.
 func (c Config) withoutReplacedData(s Site) Config {
 	complete := true // Every shard has all its replicas.
 	settled := true  // Every shard has as many replicas as the site has room for, and can be recovered from them.
@@ -67,8 +70,9 @@ func (c Config) withoutReplacedData(s Site) Config {
 		building := len(ofShard(c.Learners, i))+len(ofShard(c.Joining, i)) > 0
 		settled = settled && !building && replicas >= max(c.Need, 1)
 		if replicas >= max(s.Copies, c.Need) {
+			replaced := slices.Concat(ofShard(c.Stale, i), ofShard(c.Eligible, i))
 			c.Eligible = withEntry(c.Eligible, i, nil)
-			c.Stale = withEntry(c.Stale, i, nil)
+			c.Stale = withEntry(c.Stale, i, s.keptUntilReturn(replaced))
 			continue
 		}
 		complete = false
@@ -79,9 +83,22 @@ func (c Config) withoutReplacedData(s Site) Config {
 	// that the site has room for, even if more are wanted.
 	_, c.StalePrimaries = partition(c.StalePrimaries, func(p Peer) bool {
 		mayGo := settled && s.works(p)
-		return complete || mayGo || p == c.Owner
+		return mayGo || p == c.Owner
 	})
+	if complete {
+		c.StalePrimaries = s.keptUntilReturn(c.StalePrimaries)
+	}
 	return c
+}
+
+// keptUntilReturn returns the supervisors that stay listed after their data has been replaced. That is only the last dead supervisor of holders,
+// so that machines that never return do not fill the record. A state without replicas lists none, because it may begin empty after a loss.
+func (s Site) keptUntilReturn(holders []Peer) []Peer {
+	_, dead := partition(holders, s.alive)
+	if len(dead) == 0 || s.Copies == 0 {
+		return nil
+	}
+	return dead[len(dead)-1:]
 }
 
 // StaleHolders returns the live supervisors from whose stale data an operator can continue a state that waits for lost supervisors. It
