@@ -86,7 +86,7 @@ func (m *Member) Ready(ctx context.Context) error {
 	}
 	const noQuorum = "this member is in no quorum; a majority must run and reach each other on the ports " + quorumPort + " and " + electionPort
 	if !joined {
-		return errors.New(noQuorum + "; " + StaySingle)
+		return errors.New(noQuorum + "; a member without data also waits for the hosts that its log names; " + StaySingle)
 	}
 	return errors.New(noQuorum)
 }
