@@ -56,7 +56,7 @@ final class ForeignCode {
         if (role == Role.COLLECTOR) {
             call.arguments().forEach(argument -> argument.flowTo(heap.escape(Heap.EMITTED)));
             return;
-        } else if (role == Role.LOGGER || classes.isValue(method.owner()) || READERS.matcher(method.owner()).matches() || method.name().equals("equals")) {
+        } else if (role == Role.LOGGER || classes.isValue(method.owner()) || onlyReads(method, role) || method.name().equals("equals")) {
             return;
         }
         escape(call);
@@ -75,10 +75,35 @@ final class ForeignCode {
                 call.arguments().forEach(argument -> argument.flowTo(receiver.field(Instance.ELEMENTS)));
             }
         }
+        callArguments(call, role);
+        boolean keepsArguments = receiver != null && role != Role.CONTEXT && role != Role.THREAD && !FlowCalls.isMetric(method.owner(), classes);
+        if (keepsArguments && call.phase() == Phase.SETUP) {
+            receiver.whenUsed(phase -> {
+                if (phase == Phase.EXECUTE) {
+                    useArguments(call.in(phase), role);
+                }
+            });
+        }
+    }
+
+    private static boolean onlyReads(Member method, Role role) {
+        boolean wrapsStream = role == Role.CONNECTION && method.isConstructor();
+        return READERS.matcher(method.owner()).matches() && !wrapsStream;
+    }
+
+    private void callArguments(Call call, Role role) {
         for (int i = 0; i < call.arguments().size(); i++) {
-            String type = method.parameters().get(i);
+            String type = call.method().parameters().get(i);
             boolean concurrent = role == Role.THREAD || role == Role.CONNECTION && type.matches(".*(Callback|Listener|Handler|Watcher)");
             call.arguments().get(i).each(object -> callBack(call, object, type, concurrent ? Phase.THREAD : call.phase()));
+        }
+    }
+
+    /** An object may call what it was set up with when {@code execute} uses it, as a parser calls its handler and a stream the inner one. */
+    private void useArguments(Call call, Role role) {
+        callArguments(call, role);
+        if (call.method().isConstructor()) {
+            call.arguments().forEach(argument -> argument.each(object -> object.use(call.phase())));
         }
     }
 
@@ -99,6 +124,10 @@ final class ForeignCode {
         Member method = call.method();
         if (CONCATENATION.matcher(method.owner()).matches()) {
             return;
+        }
+        boolean onlyForEffect = method.type().equals("V") && !method.isConstructor();
+        if (onlyForEffect && role == Role.DATA && receiver != null && call.phase() == Phase.EXECUTE) {
+            receiver.exposedTo = method;
         }
         boolean hasFunction = method.parameters().stream().anyMatch(FUNCTIONS.asMatchPredicate());
         if (role == Role.THREAD && method.owner().matches(".*(Future|FutureTask|Stage|ExecutorService)")) {

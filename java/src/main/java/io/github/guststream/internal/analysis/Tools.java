@@ -41,6 +41,8 @@ final class Tools {
                 return false;
             }
             indirectly = tool.isUsed(Phase.EXECUTE);
+        } else if (FlowCalls.isMetric(tool.type, classes)) {
+            return calls.stream().anyMatch(Tools::readsMetric) && !calls.stream().allMatch(Tools::readsMetric);
         } else if (classes.supertypes(tool.type).stream().noneMatch(ACCUMULATORS.asMatchPredicate())) {
             return tool.type.startsWith("java/text/") && calls.stream().anyMatch(call -> configures(call.method(), classes));
         }
@@ -49,6 +51,10 @@ final class Tools {
         }
         return calls.stream().filter(call -> !Reads.include(call.method()) && !QUERIES.matcher(call.method().name()).matches())
                 .anyMatch(change -> resets.stream().noneMatch(reset -> accompanies(reset, change)));
+    }
+
+    private static boolean readsMetric(Call call) {
+        return call.method().name().startsWith("get");
     }
 
     private static boolean seeds(Member method) {

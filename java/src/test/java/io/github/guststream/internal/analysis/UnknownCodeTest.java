@@ -136,6 +136,8 @@ class UnknownCodeTest {
         fields("Seeded", "x NOT_COVERED", "Random x = new Random(1);", "", emit("x.nextInt()"));
         fields("Shuffles", "x NOT_COVERED", "Random x = new Random(1);", "", "Collections.shuffle(new ArrayList<>(), x);");
         fields("Unseeded", "", "Random x = new Random();" + FORMAT, "f.setGroupingUsed(true);", emit("f.format(x.nextInt())"));
+        fields("ReadMetric", "x NOT_COVERED", "com.codahale.metrics.Counter x = new com.codahale.metrics.Counter();", "", "x.inc();" + emit("x.getCount()"));
+        fields("Moved", "x NOT_COVERED", "java.awt.Point x = new java.awt.Point();", "", "x.translate(1, 1);" + emit("x.getX()"));
         fields("Quota", "x NOT_COVERED", "Semaphore x = new Semaphore(5);", "", emit("x.tryAcquire()"));
         fields("Lock", "", "Semaphore x = new Semaphore(1);", "", "x.acquire(); try { LOG.info(k); } finally { x.release(); }");
         fields("Text", "x NOT_COVERED", "java.io.StringWriter x = new java.io.StringWriter(); java.io.PrintWriter p = new java.io.PrintWriter(x);", "",
@@ -166,6 +168,16 @@ class UnknownCodeTest {
         fields("ThroughParameter", both, COUNTS + "boolean initialized; static void load(Map<String, Long> to) { to.put(\"\", 1L); }", "",
                 lazy.formatted("load(m);"));
         fields("ThroughView", both, COUNTS + "boolean initialized;", "", lazy.formatted("m.keySet().clear();"));
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> anObjectCallsWhatItWasSetUpWith(@TempDir Path dir) throws IOException {
+        String counting = "p = new java.io.PrintWriter(new java.io.OutputStreamWriter(new java.io.OutputStream() { public void write(int b) { n++; } }));";
+        fields("Writes", "n SNAPSHOT", "long n; java.io.PrintWriter p;", counting, "p.print(k);" + emit("n"));
+        fields("NeverWrites", "", "long n; java.io.PrintWriter p;", counting, emit("n"));
+        fields("Parses", "n SNAPSHOT, r NOT_COVERED", "long n; org.xml.sax.XMLReader r;",
+                "r.setContentHandler(new org.xml.sax.helpers.DefaultHandler() { public void endDocument() { n++; } });", "r.parse(k);" + emit("n"));
         return bolts.tests(dir);
     }
 }
