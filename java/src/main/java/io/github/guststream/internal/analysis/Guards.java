@@ -41,6 +41,7 @@ final class Guards {
                 .forEach(finding -> guards.examine(finding.path()));
         placed.stream().filter(Finding::canBeKept).forEach(guards::examineKept);
         placed.stream().filter(Finding::canBeKept).forEach(guards::examineSkipped);
+        placed.stream().filter(finding -> finding.reason().equals(Analysis.TOOLS)).forEach(guards::examineTools);
         return guards.found;
     }
 
@@ -143,6 +144,15 @@ final class Guards {
                 replace(keptOrRefused(finding, guard.path()));
             }
         }
+    }
+
+    /** A map that gets a tool only for a key that a kept field lacks would have none for the restored keys. */
+    private void examineTools(Finding tools) {
+        Set<Instance> asked = places.get(tools.path()).data.stream().filter(object -> object.isAssigned(Instance.ELEMENTS, Phase.EXECUTE))
+                .flatMap(map -> setUps.askedBeforeFilling(map).stream()).collect(Collectors.toSet());
+        found.stream().filter(Finding::canBeKept).map(Finding::path)
+                .filter(path -> places.containsKey(path) && !Collections.disjoint(asked, places.get(path).data)).findFirst()
+                .ifPresent(guard -> replace(keptOrRefused(tools, guard)));
     }
 
     private boolean isNullAfterRestore(Finding finding) {

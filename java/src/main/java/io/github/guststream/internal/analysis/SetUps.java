@@ -23,6 +23,8 @@ final class SetUps {
 
     private static final Pattern PREPARES = Pattern.compile("(connect|open|init|start|register|subscribe|login|auth|configure|load|schedule).*"
             + "|set(AutoCommit|Property|Default|\\w*Timeout|(Task|Executor)Data)");
+    /** With these methods, a map tells or makes up for a missing key. */
+    private static final Pattern CHECKS = Pattern.compile("containsKey|getOrDefault|putIfAbsent|compute(IfAbsent)?|merge");
 
     /** What the code behind one guard does. */
     static final class SetUp {
@@ -71,8 +73,7 @@ final class SetUps {
     SetUp behind(Member guard) {
         if (!byGuard.containsKey(guard)) {
             byGuard.put(guard, null);
-            byName.values().stream().flatMap(List::stream).flatMap(method -> method.conditions.stream())
-                    .filter(condition -> tests(condition.tested(), guard, true)).forEach(condition -> examine(condition, guard));
+            conditions().filter(condition -> tests(condition.tested(), guard, true)).forEach(condition -> examine(condition, guard));
         }
         return byGuard.get(guard) == null ? byFlag.get(guard) : byGuard.get(guard);
     }
@@ -83,6 +84,28 @@ final class SetUps {
                 .filter(statement -> statement.kind() == Kind.STORE && guard.equals(declared(statement.member()))).map(Statement::result).toList();
         boolean neverReset = stores.size() <= 1 || behind(guard).stores.containsAll(stores);
         return isFlag(guard) && neverReset;
+    }
+
+    /** Returns the objects that {@code execute} asks whether to fill a map. There are none if it asks the map itself. */
+    Set<Instance> askedBeforeFilling(Instance map) {
+        Set<Instance> deciding = new HashSet<>();
+        if (heap.containerCalls.getOrDefault(map, Set.of()).stream().map(Member::name).anyMatch(CHECKS.asMatchPredicate())) {
+            return deciding;
+        }
+        for (Jumps.Condition condition : conditions().toList()) {
+            List<Instance> asked = condition.tested().stream().filter(statement -> statement.kind() == Kind.CALL_VIRTUAL)
+                    .flatMap(call -> operand(call, 0)).toList();
+            if (asked.contains(map)) {
+                return Set.of();
+            } else if (!asked.isEmpty() && Stream.of(condition.first(), condition.second()).anyMatch(way -> follow(way).changed.contains(map))) {
+                deciding.addAll(asked);
+            }
+        }
+        return deciding;
+    }
+
+    private Stream<Jumps.Condition> conditions() {
+        return byName.values().stream().flatMap(List::stream).flatMap(method -> method.conditions.stream());
     }
 
     static boolean isFlag(Member field) {

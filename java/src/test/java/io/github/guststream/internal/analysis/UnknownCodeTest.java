@@ -172,6 +172,17 @@ class UnknownCodeTest {
     }
 
     @TestFactory
+    Stream<DynamicTest> aRestoredKeyMustNotLackItsTool(@TempDir Path dir) throws IOException {
+        String maps = COUNTS + "Map<String, java.text.Format> f = new HashMap<>();";
+        String put = "f.put(k, new java.text.DecimalFormat());";
+        String use = COUNT + emit("f.get(k).format(1)");
+        fields("AsksTheState", "m COMPACT_MAP, f REFUSED", maps, "", "if (!m.containsKey(k))" + put + use);
+        fields("AsksTheTools", "m COMPACT_MAP, f NOT_COVERED", maps, "", "if (m.size() < 9) { Object x = f.get(k); if (x == null)" + put + "}" + use);
+        fields("Computes", "m COMPACT_MAP, f NOT_COVERED", maps, "", "if (m.size() < 9) f.computeIfAbsent(k, x -> new java.text.DecimalFormat());" + use);
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
     Stream<DynamicTest> anObjectCallsWhatItWasSetUpWith(@TempDir Path dir) throws IOException {
         String counting = "p = new java.io.PrintWriter(new java.io.OutputStreamWriter(new java.io.OutputStream() { public void write(int b) { n++; } }));";
         fields("Writes", "n SNAPSHOT", "long n; java.io.PrintWriter p;", counting, "p.print(k);" + emit("n"));
