@@ -40,12 +40,13 @@ type catchUpProgress struct {
 }
 
 // nextPass returns a learner's progress at the beginning of the next pass, which has to send length queued changes. It doubles the time for
-// which a new change may wait if the throttle has failed to shrink the queue by a quarter.
+// which a new change may wait if the throttle has failed to shrink the queue by a quarter. That time then also exceeds the two round
+// trips of a pass, because a distant learner cannot get in sync with less.
 func (p catchUpProgress) nextPass(length int, now time.Time) catchUpProgress {
 	hold := max(p.hold, firstHold)
 	wasThrottled := p.pass > 1
 	if wasThrottled && length > p.length*3/4 {
-		hold = min(2*hold, maxHold)
+		hold = min(max(2*hold, 3*p.roundTrip), maxHold)
 	}
 	return catchUpProgress{pass: p.pass + 1, lastAnswer: now, roundTrip: p.roundTrip, length: length, hold: hold}
 }

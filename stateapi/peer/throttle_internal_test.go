@@ -89,3 +89,14 @@ func TestChangesWaitLongerOnlyIfALearnersBacklogDoesNotShrink(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeWaitsForAWholePassOfADistantLearnerThatGainsNothing(t *testing.T) {
+	t.Parallel()
+	p := catchUpProgress{pass: 2, length: 20, hold: firstHold, roundTrip: time.Second}
+	if got := p.nextPass(10, time.Time{}).hold; got != firstHold {
+		t.Errorf("after a pass that halved the queue, a change waits for at most %v, want %v", got, firstHold)
+	}
+	if got, want := p.nextPass(20, time.Time{}).hold, 3*time.Second; got != want {
+		t.Errorf("after a pass without a gain, a change waits for at most %v, want %v", got, want)
+	}
+}
