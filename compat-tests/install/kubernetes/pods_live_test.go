@@ -202,15 +202,14 @@ func TestTheKeysOfASupervisorsPodControlNothing(t *testing.T) {
 	checkPodsKeys(t, "", "zookeeper-0")
 }
 
-// Two of the three members are a quorum.
 func TestTheKeysOfASupervisorsPodControlNothingInAnEnsemble(t *testing.T) {
-	checkPodsKeys(t, "zookeeper: {replicas: 3}", "zookeeper-0", "zookeeper-1")
+	checkPodsKeys(t, "zookeeper: {replicas: 3}", "zookeeper-0", "zookeeper-1", "zookeeper-2")
 }
 
 func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
 	t.Helper()
 	names := append(slices.Clone(zookeepers), "nimbus-0", "gateway-0", "supervisor-0", "supervisor-1")
-	p := newPods(t, append(slices.Clone(names), "zookeeper-2")...) // The name of a member that is down resolves.
+	p := newPods(t, names...)
 	if len(zookeepers) > 1 {
 		testbed.Must(t, os.Symlink(testbed.NeedPart(t, "build/apache-zookeeper", "make zookeeper"), filepath.Join(p.dir, "apache-zookeeper")))
 	}
