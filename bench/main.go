@@ -90,16 +90,20 @@ func execute(args []string) int {
 	return 0
 }
 
+func printRows(out io.Writer, groups []measure.Group) {
+	for _, g := range groups {
+		fmt.Fprintf(out, "%s: %s\n", g.ID, g.Name)
+		for _, row := range g.Rows {
+			fmt.Fprintf(out, "  %-20s %s (%s)\n", row.ID, row.Title, row.Target)
+		}
+	}
+	fmt.Fprintf(out, "%s: %s\n", readmeID, strings.Join(readmeRows(), ", "))
+}
+
 func run(ctx context.Context, o options, out, progress io.Writer) error {
 	groups := measure.Groups()
 	if o.list {
-		for _, g := range groups {
-			fmt.Fprintf(out, "%s: %s\n", g.ID, g.Name)
-			for _, row := range g.Rows {
-				fmt.Fprintf(out, "  %-20s %s (%s)\n", row.ID, row.Title, row.Target)
-			}
-		}
-		fmt.Fprintf(out, "%s: %s\n", readmeID, strings.Join(readmeRows(), ", "))
+		printRows(out, groups)
 		return nil
 	}
 	if o.side != "" && o.side != "stock" && o.side != "gust" {
@@ -177,7 +181,8 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 // choose gives the ids of the rows that are asked for, by their own ids, by their group's or by readmeID. Where a row and a group
 // share an id, it selects the row.
 func choose(groups []measure.Group, list string) (map[string]bool, error) {
-	wanted, members := map[string]bool{}, map[string][]string{readmeID: readmeRows()}
+	wanted := map[string]bool{}
+	members := map[string][]string{readmeID: readmeRows()}
 	var known []string
 	for _, g := range groups {
 		for _, row := range g.Rows {

@@ -42,7 +42,8 @@ type outageCase struct {
 }
 
 func outageCases() []outageCase {
-	jar, oneWorker := submitLargeMap(), submitLargeMap("gust.state.spread.mb=0")
+	jar := submitLargeMap()
+	oneWorker := submitLargeMap("gust.state.spread.mb=0")
 	return []outageCase{
 		{"outage-jar", "a JAR with 1.5 GB of field state", outageLargeBytes, jar, 0},
 		{"outage-jar-small", "a JAR with 1 MB of field state", outageSmallBytes, jar, 0},

@@ -96,7 +96,8 @@ func TestAChangeWaitsForAWholePassOfADistantLearnerThatGainsNothing(t *testing.T
 	if got := p.nextPass(10, time.Time{}).hold; got != firstHold {
 		t.Errorf("after a pass that halved the queue, a change waits for at most %v, want %v", got, firstHold)
 	}
-	if got, want := p.nextPass(20, time.Time{}).hold, 3*time.Second; got != want {
+	const want = 3 * time.Second
+	if got := p.nextPass(20, time.Time{}).hold; got != want {
 		t.Errorf("after a pass without a gain, a change waits for at most %v, want %v", got, want)
 	}
 }
