@@ -30,6 +30,7 @@ const (
 	rowsPerStep      = 100
 	catalogueRows    = catalogueSteps * rowsPerStep
 	catalogueRecords = 600
+	timedStreams     = 2 // the streams on which each row goes to event-time windows
 )
 
 // catalogueLines returns the number of lines that each bolt of the class Catalogue writes.
@@ -50,6 +51,8 @@ type catalogue struct {
 	*testing.T
 	dir   string
 	steps int
+	// isDivided means that the gateways ack the event-time windows' input. In one site, a window holds those acks back.
+	isDivided bool
 }
 
 func submitCatalogue(t *testing.T, s *gustcluster.Site, broker *kafkatest.Broker, name string, conf map[string]string) *catalogue {
@@ -64,7 +67,8 @@ func submitCatalogue(t *testing.T, s *gustcluster.Site, broker *kafkatest.Broker
 	return c
 }
 
-// advanceTo lets the spouts emit one step after another, so that neither gets further ahead of the other than the windows' lag allows.
+// advanceTo lets the spouts emit one step after another, so that neither gets further ahead of the other than the windows' lag allows. A step
+// lasts far less than its second of event time, so a divided run also waits until the windows' input has entered the gateways.
 func (c *catalogue) advanceTo(step int) {
 	c.Helper()
 	for c.steps < step {
@@ -72,7 +76,11 @@ func (c *catalogue) advanceTo(step int) {
 		testbed.Must(c.T, os.Truncate(filepath.Join(c.dir, "steps"), int64(c.steps)))
 		poll().Check(c.T, fmt.Sprint("the acks of step ", c.steps), func() (bool, error) {
 			book, err := ledger.Read(c.dir)
-			return len(book.Verb("rows", "acked")) >= min(c.steps, catalogueSteps)*rowsPerStep, err
+			rows := min(c.steps, catalogueSteps) * rowsPerStep
+			if c.isDivided && len(book.Verb("rows", "acked-timed")) < timedStreams*rows {
+				return false, err
+			}
+			return len(book.Verb("rows", "acked")) >= rows, err
 		})
 	}
 }
@@ -159,6 +167,7 @@ func TestACatalogueComputesTheSameAcrossABorder(t *testing.T) {
 
 	placement := `{"*": "us", "rows": ["eu", "us"], "relay": ["eu", "us"], "kafka": "eu"}`
 	run := submitCatalogue(t, eu, broker, "divided", map[string]string{"gust.topology.sites": placement})
+	run.isDivided = true
 	run.advanceTo(catalogueSteps / 2)
 	link.Break()
 	run.advanceTo(catalogueSteps)

@@ -78,6 +78,8 @@ public final class StepSpout extends BaseRichSpout {
         Map.Entry<?, ?> sent = (Map.Entry<?, ?>) id;
         if (sent.getKey().equals(Utils.DEFAULT_STREAM_ID)) {
             ledger.line("acked", ((Values) sent.getValue()).get(0));
+        } else if (List.of(LEFT, RIGHT).contains(sent.getKey())) {
+            ledger.line("acked-timed", ((Values) sent.getValue()).get(0));
         }
     }
 
