@@ -38,9 +38,6 @@ keys:
   - key: gust.update.keys.integer.bits
     checks: [{is: IsInteger}]
     doc: 32 or 64, the size of the grouped integers of the states that an update rescales, if it cannot be inferred.
-  - key: gust.update.replaces
-    checks: [{is: IsBoolean}]
-    doc: Nimbus sets this in the conf of a version that has replaced another, whose event-time windows then expect a backlog. Do not set it.
   - key: gust.update.drain.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Longest time for which an update waits for the tuples of the old version. If it is not set, that is the old version's message timeout.
@@ -56,6 +53,9 @@ keys:
   - key: gust.update.client
     checks: [{is: IsString}]
     doc: The mark by which storm jar recognizes the updates that its main class has submitted. Do not set it.
+  - key: gust.window.backlog
+    checks: [{is: IsBoolean}]
+    doc: Nimbus sets this after an update and in a topology over several sites, whose event-time windows then expect a backlog. Do not set it.
   - key: gust.worker.java.fast
     checks: [{is: IsBoolean}]
     doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. Nimbus turns it on at a submit. Set it to false for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.

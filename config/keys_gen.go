@@ -335,10 +335,10 @@ const (
 	GustUpdateRemoved = "gust.update.removed"
 	// GustUpdateRenamed: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.
 	GustUpdateRenamed = "gust.update.renamed"
-	// GustUpdateReplaces: Nimbus sets this in the conf of a version that has replaced another, whose event-time windows then expect a backlog. Do not set it.
-	GustUpdateReplaces = "gust.update.replaces"
 	// GustUpdateRollback: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
 	GustUpdateRollback = "gust.update.rollback"
+	// GustWindowBacklog: Nimbus sets this after an update and in a topology over several sites, whose event-time windows then expect a backlog. Do not set it.
+	GustWindowBacklog = "gust.window.backlog"
 	// GustWorkerActsAsOwner: Whether Nimbus gives a worker's token the rights of its topology's owner, as Storm does. Turn it off if workers can read each other's files.
 	GustWorkerActsAsOwner = "gust.worker.acts.as.owner"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
@@ -1493,12 +1493,12 @@ var keyTable = [...]keySpec{
 	{key: GustUpdateKeys, field: "GUST_UPDATE_KEYS", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustUpdateKeysTrusted, field: "GUST_UPDATE_KEYS_TRUSTED", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustUpdateKeysIntegerBits, field: "GUST_UPDATE_KEYS_INTEGER_BITS", class: classGust, def: "", checks: []check{{is: "IsInteger"}}},
-	{key: GustUpdateReplaces, field: "GUST_UPDATE_REPLACES", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustUpdateDrainSecs, field: "GUST_UPDATE_DRAIN_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustUpdateHealthySecs, field: "GUST_UPDATE_HEALTHY_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustUpdateDeadlineSecs, field: "GUST_UPDATE_DEADLINE_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustUpdateRollback, field: "GUST_UPDATE_ROLLBACK", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustUpdateClient, field: "GUST_UPDATE_CLIENT", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustWindowBacklog, field: "GUST_WINDOW_BACKLOG", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustWorkerJavaFast, field: "GUST_WORKER_JAVA_FAST", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustWorkerJavaTap, field: "GUST_WORKER_JAVA_TAP", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustWorkerJavaFastObstacles, field: "GUST_WORKER_JAVA_FAST_OBSTACLES", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
@@ -1651,8 +1651,8 @@ var keyIndex = [...]uint16{
 	538, 539, 623, 624, 516, 612, 553, 615, 554, 552, 614, 636, 639, 643, 634, 662, 633, 642, 645, 652,
 	653, 655, 656, 635, 658, 646, 661, 659, 649, 637, 638, 644, 640, 641, 660, 647, 648, 654, 651, 650,
 	657, 540, 550, 551, 587, 549, 584, 583, 586, 585, 605, 604, 606, 611, 619, 622, 621, 609, 597, 598,
-	599, 603, 596, 610, 608, 517, 620, 541, 542, 513, 528, 526, 524, 525, 520, 522, 521, 518, 519, 523,
-	527, 534, 535, 515, 529, 531, 532, 530, 533, 514, 574, 571, 575, 573, 572, 435, 433, 667, 371, 370,
+	599, 603, 596, 610, 608, 517, 620, 541, 542, 513, 527, 525, 523, 524, 520, 522, 521, 518, 519, 526,
+	528, 534, 535, 515, 529, 531, 532, 530, 533, 514, 574, 571, 575, 573, 572, 435, 433, 667, 371, 370,
 	372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357,
 	353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 510, 511, 512,
 	421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145,

@@ -51,3 +51,20 @@ func TestUnknownPluginsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnUpdateOrSeveralSitesExpectABacklog(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		conf           config.Conf
+		replaces, want bool
+	}{
+		"a first version in one site": {conf: config.Conf{config.GustWindowBacklog: true}},
+		"an update":                   {conf: config.Conf{}, replaces: true, want: true},
+		"several sites":               {conf: config.Conf{config.GustTopologySites: map[string]any{"*": "us"}}, want: true},
+	} {
+		markBacklog(c.conf, c.replaces)
+		if got := c.conf.Bool(config.GustWindowBacklog, false); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -181,7 +181,7 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	// Only the home knows whether this is an update, and which states the other sites have. A site part keeps the home's decisions.
 	if home == n.cfg.Site.Name {
 		delete(c.Conf, config.GustKafkaPositionContinued)
-		markReplacement(c.Conf, sub.replaces)
+		markBacklog(c.Conf, sub.replaces)
 	}
 	if err := n.replication.CheckTaskCounts(ctx, c, sub.replaces); err != nil {
 		return nil, err
@@ -213,11 +213,12 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	return t, n.replication.CheckOtherSites(ctx, t)
 }
 
-// markReplacement tells the workers whether their version has replaced another.
-func markReplacement(conf config.Conf, replaces bool) {
-	delete(conf, config.GustUpdateReplaces)
-	if replaces {
-		conf[config.GustUpdateReplaces] = true
+// markBacklog tells the workers whether their event-time windows begin with a backlog that is out of order. The spouts pause during an
+// update, and the spouts of several sites start seconds apart.
+func markBacklog(conf config.Conf, replaces bool) {
+	delete(conf, config.GustWindowBacklog)
+	if replaces || multisite.Wanted(conf) {
+		conf[config.GustWindowBacklog] = true
 	}
 }
 

@@ -207,7 +207,7 @@ func (b *Border) loadGuard(ctx context.Context) (err error) {
 
 // open resumes the buffers on disk and only then accepts workers, so that new tuples queue up behind the old ones.
 func (b *Border) open(ctx context.Context) error {
-	isFirstStart := b.noteFirstStart()
+	isFirstStart := b.isFirstStart()
 	if err := b.resume(ctx); err != nil {
 		return err
 	}

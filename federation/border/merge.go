@@ -47,10 +47,6 @@ type merge struct {
 	// for the merge. The merge then waits for its sources to start even if it has only one awaited source, so that these older tuples can
 	// arrive first.
 	mayHaveFormerSenders bool
-	// versionBegan is when a new version of the topology started in this gateway. Tuples with later stamps may be the backlogs of the new
-	// spouts, and tuples with earlier stamps are from an earlier version. It is zero if the version has run here before, and after the
-	// backlogs have been interleaved.
-	versionBegan stamp
 
 	lastStamp stamp         // the stamp of the last batch that a paced merge has passed on
 	budget    time.Duration // how many seconds' worth of stamps a paced merge may still deliver; each tick adds to it
@@ -178,10 +174,6 @@ func (m *merge) earliest(now time.Duration) (first *source) {
 func (m *merge) release(all *tasks, t *trees, now time.Duration) (released bool) {
 	if m.isStarting(now) {
 		return false
-	}
-	if m.versionBegan != 0 && !m.isPaced {
-		defer m.interleave(t, m.stagedTimes(all, m.versionBegan))
-		m.versionBegan = 0
 	}
 	oldest := m.oldestQueued(t)
 	for s := m.earliest(now); s != nil; s = m.earliest(now) {

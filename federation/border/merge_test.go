@@ -6,14 +6,11 @@ package border
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"net"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -133,64 +130,6 @@ func TestAWindowGetsTheFirstTuplesOfAllRegionsAtOnce(t *testing.T) {
 	m.expect("while asia reads its backlog")
 	m.send("asia", 3, stamped(60, 3, "a60"), clockAt(80))
 	m.expect("after asia's first clock", "e10", "a50", "a60")
-}
-
-func TestTheBacklogsAfterAnUpdateAreInterleaved(t *testing.T) {
-	m := newMerging(t, twoRegions())
-	m.ordering.merges[0].versionBegan = 50_000
-	// Each region has an event a second. The old version has read three, and the new one reads the others at once.
-	for site, start := range map[string]stamp{"asia": 52_000, "eu": 60_000} {
-		var batches [][]byte
-		for second := stamp(40); second <= 62; second++ {
-			at := 1000 * second
-			if second > 42 {
-				at = max(at, start+second)
-			}
-			batches = append(batches, stamped(at, 3, strconv.Itoa(int(second))))
-		}
-		m.send(site, 3, append(batches, clockAt(63_000))...)
-	}
-	if got := m.delivered(); len(got) != 46 || !slices.IsSorted(got) {
-		t.Errorf("got the events of the seconds %q, want 46 in order", got)
-	}
-}
-
-func TestTheBacklogsOfSpoutsThatStartApartAreInterleaved(t *testing.T) {
-	s := twoRegions()
-	s.Plan.Components[3].Streams = []string{tuple.InitStream, "default", "orders"}
-	m := newMerging(t, s)
-	m.ordering.merges[0].versionBegan = 95_000
-	// Each stream has an event a second. The old version has read the events up to second 42, and each spout reads the rest at its start.
-	starts := map[string][]stamp{"asia": {96_000, 104_000}, "eu": {110_000, 99_000}}
-	for site, start := range starts {
-		type event struct {
-			at    stamp
-			tuple wireTuple
-		}
-		var events []event
-		for second := stamp(41); second <= 114; second++ {
-			for i := range start {
-				at := 1000 * second
-				if second > 42 {
-					at = max(at, start[i])
-				}
-				events = append(events, event{at, wireTuple{task: 3, source: 4, stream: uint64(2 + i), values: fmt.Appendf(nil, "<tuple %03d>", second)}})
-			}
-		}
-		slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
-		var batches [][]byte
-		for i, e := range events {
-			batches = append(batches, appendBatch(nil, uint64(i+1), withStamp(e.at, e.tuple.appendToBatch(nil))))
-		}
-		m.send(site, 3, append(batches, clockAt(115_000))...)
-	}
-	got := m.delivered()
-	if len(got) != 4*74 {
-		t.Errorf("got %d events, want %d", len(got), 4*74)
-	}
-	if !slices.IsSorted(got) {
-		t.Errorf("got the events of the seconds %q, want them in order", got)
-	}
 }
 
 func TestAChannelStartsWithItsLastStream(t *testing.T) {

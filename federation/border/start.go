@@ -5,8 +5,8 @@
 // The workers of a new version start seconds apart in different sites, and each spout then reads the records that its source has collected. By
 // their stamps, the records of the last spout would come after the others had advanced the watermark. A gateway therefore sends a channel's first
 // clock only when the senders of all its streams have had time to read their records, and a merge of several channels passes nothing on before
-// that (source.hasStarted). The window then gets the backlogs of all sites at once (backdate.go). After a slide, the same pause lets a site that
-// has lost its senders deliver its buffer in order.
+// that (source.hasStarted). The window then gets the backlogs of all sites within its first seconds, in which it takes tuples in any order
+// (the Java class WindowBacklog). After a slide, the same pause lets a site that has lost its senders deliver its buffer in order.
 
 package border
 
@@ -30,18 +30,11 @@ const (
 	busyStart = time.Minute
 )
 
-// noteFirstStart reports whether this version of the topology has not run in this gateway before, and if so gives the merges the version's
-// start time. It must be called before resume creates Config.Dir, whose absence it tests.
-func (b *Border) noteFirstStart() bool {
-	if _, err := os.Lstat(b.cfg.Dir); !errors.Is(err, fs.ErrNotExist) {
-		return false
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, m := range b.ordering.merges {
-		m.versionBegan = stampOf(b.began)
-	}
-	return true
+// isFirstStart reports whether this version of the topology has not run in this gateway before. It must be called before resume creates
+// Config.Dir, whose absence it tests.
+func (b *Border) isFirstStart() bool {
+	_, err := os.Lstat(b.cfg.Dir)
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // hasAllWorkers reports whether every worker of the assignment has reported its tasks.

@@ -85,18 +85,6 @@ func (c *catalogue) advanceTo(step int) {
 	}
 }
 
-// awaitFirstWindow emits the steps that close the first event-time window, and waits for its lines. Until the gateway begins to deliver, it
-// takes all rows for the spouts' backlog, and estimates their order (border/backdate.go).
-func (c *catalogue) awaitFirstWindow() {
-	c.Helper()
-	const windowAndLag = 4
-	c.advanceTo(windowAndLag)
-	poll().Check(c.T, "the first windows", func() (bool, error) {
-		book, err := ledger.Read(c.dir)
-		return min(len(book["event-tumbling"]), len(book["event-sliding"]), len(book["joined"])) > 0, err
-	})
-}
-
 // results closes the last windows, and returns the sorted lines of each bolt once none has too few.
 func (c *catalogue) results() map[string][]string {
 	c.Helper()
@@ -180,7 +168,6 @@ func TestACatalogueComputesTheSameAcrossABorder(t *testing.T) {
 	placement := `{"*": "us", "rows": ["eu", "us"], "relay": ["eu", "us"], "kafka": "eu"}`
 	run := submitCatalogue(t, eu, broker, "divided", map[string]string{"gust.topology.sites": placement})
 	run.isDivided = true
-	run.awaitFirstWindow()
 	run.advanceTo(catalogueSteps / 2)
 	link.Break()
 	run.advanceTo(catalogueSteps)

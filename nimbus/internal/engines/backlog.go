@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file warns of the event-time windows that can drop a part of an update's backlog.
+// This file warns of the event-time windows that can drop a part of the backlog that a version's spouts read first.
 //
-// The spouts pause during an update, and then read their backlog out of order. Only the fast path lets a window take it in any order (the
-// Java class WindowBacklog), and only the fast path counts the tuples that a window drops.
+// After an update, and at the start of a topology over several sites, that backlog arrives out of order. Only the fast path lets a window
+// take it in any order (the Java class WindowBacklog), and only the fast path counts the tuples that a window drops.
 
 package engines
 
@@ -17,9 +17,9 @@ import (
 	"github.com/gust-stream/gust/topology/engine"
 )
 
-// withBacklogWarning adds that warning to the code of a version that replaces another. sites is nil for a topology in one site.
+// withBacklogWarning adds that warning to the code of a version that expects a backlog. sites is nil for a topology in one site.
 func withBacklogWarning(c *model.Code, sites *model.MultiSite) *model.Code {
-	if !c.Conf.Bool(config.GustUpdateReplaces, false) {
+	if !c.Conf.Bool(config.GustWindowBacklog, false) {
 		return c
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.User.Bolts)) {
@@ -27,8 +27,8 @@ func withBacklogWarning(c *model.Code, sites *model.MultiSite) *model.Code {
 		if why == "" || engine.WindowOf(c.User, id) != engine.EventTime {
 			continue
 		}
-		warning := fmt.Sprintf("the window %.200q can drop a part of the backlog of this update without counting it: %s; "+
-			"use the fast path, raise the window's lag above the pause of an update, or pause the producers for an update", id, why)
+		warning := fmt.Sprintf("the window %.200q can drop a part of the backlog that the spouts read first, without counting it: %s; "+
+			"use the fast path, raise the window's lag above the age of that backlog, or pause the producers until the spouts have started", id, why)
 		earlier, _ := c.Conf[config.GustStateWarnings].([]any)
 		next := *c
 		next.Conf = config.Merge(c.Conf, config.Conf{config.GustStateWarnings: append(slices.Clone(earlier), warning)})

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests the warning of the windows that can drop a part of an update's backlog.
+// This file tests the warning of the windows that can drop a part of the spouts' first backlog.
 
 package engines
 
@@ -21,7 +21,7 @@ func windowWith(key string) *storm.Bolt {
 	}
 }
 
-func TestAnUpdateWarnsOfAnEventTimeWindowWithoutTheFastPath(t *testing.T) {
+func TestAVersionWithABacklogWarnsOfAnEventTimeWindowWithoutTheFastPath(t *testing.T) {
 	t.Parallel()
 	user := &storm.StormTopology{Bolts: map[string]*storm.Bolt{
 		"totals": windowWith(config.TopologyBoltsTupleTimestampMaxLagMs),
@@ -32,24 +32,24 @@ func TestAnUpdateWarnsOfAnEventTimeWindowWithoutTheFastPath(t *testing.T) {
 		s.Plan.Placement.Sites = map[string][]string{"totals": {site}}
 		return s
 	}
-	const warning = `; the window "totals" can drop a part of the backlog of this update without counting it: `
+	const warning = `; the window "totals" can drop a part of the backlog that the spouts read first, without counting it: `
 	old := []any{"node7 has Java 11"}
 	for name, c := range map[string]struct {
-		replaces, fast bool
-		obstacles      []any
-		sites          *model.MultiSite
-		why            string
+		backlog, fast bool
+		obstacles     []any
+		sites         *model.MultiSite
+		why           string
 	}{
-		"a first version":            {},
-		"the fast path":              {replaces: true, fast: true},
-		"it is off":                  {replaces: true, why: "the fast path is off"},
-		"it is off in a member":      {replaces: true, sites: totalsIn("us"), why: "the fast path is off"},
-		"an obstacle":                {replaces: true, fast: true, obstacles: old, why: "node7 has Java 11"},
-		"an obstacle in its site":    {replaces: true, fast: true, obstacles: old, sites: totalsIn("hq"), why: "node7 has Java 11"},
-		"an obstacle somewhere else": {replaces: true, fast: true, obstacles: old, sites: totalsIn("us")},
+		"no backlog":                 {},
+		"the fast path":              {backlog: true, fast: true},
+		"it is off":                  {backlog: true, why: "the fast path is off"},
+		"it is off in a member":      {backlog: true, sites: totalsIn("us"), why: "the fast path is off"},
+		"an obstacle":                {backlog: true, fast: true, obstacles: old, why: "node7 has Java 11"},
+		"an obstacle in its site":    {backlog: true, fast: true, obstacles: old, sites: totalsIn("hq"), why: "node7 has Java 11"},
+		"an obstacle somewhere else": {backlog: true, fast: true, obstacles: old, sites: totalsIn("us")},
 	} {
 		conf := config.Conf{
-			config.GustUpdateReplaces: c.replaces, config.GustWorkerJavaFast: c.fast,
+			config.GustWindowBacklog: c.backlog, config.GustWorkerJavaFast: c.fast,
 			config.GustWorkerJavaFastObstacles: c.obstacles, config.GustStateWarnings: []any{"earlier"},
 		}
 		all := withBacklogWarning(&model.Code{Conf: conf, User: user}, c.sites).Conf.Strings(config.GustStateWarnings)

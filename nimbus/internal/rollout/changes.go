@@ -188,7 +188,7 @@ func definitionOf(user *storm.StormTopology, id string) []any {
 // confChanges describes the differences in the conf, without secrets and without the keys that Nimbus and clients set for each submit.
 func confChanges(old, next config.Conf) (lines []string) {
 	unmentioned := []string{
-		config.GustUpdateReplaces,
+		config.GustWindowBacklog,
 		config.StormId, config.TopologyWorkers, config.StormZookeeperTopologyAuthPayload, config.GustStateWarnings, config.GustStateDrop,
 		config.GustStateFieldsStored, config.GustTopologyUpdate, config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed,
 		config.GustStateFieldsVersion, config.GustGatewayDetours, config.GustTopologySiteConfReplaced, config.GustKafkaPositionContinued,

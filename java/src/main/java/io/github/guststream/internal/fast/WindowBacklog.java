@@ -16,15 +16,16 @@ import org.apache.storm.windowing.EvictionPolicy;
 import org.apache.storm.windowing.WaterMarkEventGenerator;
 
 /**
- * Lets an event-time window take the backlog of an update in any order.
+ * Lets an event-time window take the backlog that its spouts read first in any order.
  *
- * <p>The spouts pause during an update, and then read one partition's backlog after the other's. Storm's window would drop a part of it in two
- * ways: the first partition advances the watermark, and a scan of the window stops at the first tuple that is newer than the window by more
- * than the lag. The watermark therefore stands still during the window's first seconds, and no scan stops at a tuple from that time.
+ * <p>The spouts pause during an update, and then read one partition's backlog after the other's. The spouts of several sites start seconds
+ * apart, with the same effect. Storm's window would drop a part of the backlog in two ways: the first partition advances the watermark, and a
+ * scan of the window stops at the first tuple that is newer than the window by more than the lag. The watermark therefore stands still during
+ * the window's first seconds, and no scan stops at a tuple from that time.
  */
 final class WindowBacklog {
-    /** Nimbus sets this key for a version that replaces another. */
-    static final String REPLACES = "gust.update.replaces";
+    /** Nimbus sets this key for a version that replaces another or runs in several sites. */
+    static final String EXPECTED = "gust.window.backlog";
     private static final long LONGEST_HOLD_MILLIS = 5000;
     /** The hold delays acks, so it takes at most this part of the message timeout. */
     private static final int HOLDS_PER_TIMEOUT = 6;
@@ -44,9 +45,9 @@ final class WindowBacklog {
         isHolding = afterHold != null;
     }
 
-    /** Returns the timer of the hold for a topology's conf, or null if the topology has not replaced another version. */
+    /** Returns the timer of the hold for a topology's conf, or null if the topology expects no backlog. */
     static Executor timerFor(Map<String, Object> conf) {
-        if (!Boolean.TRUE.equals(conf.get(REPLACES))) {
+        if (!Boolean.TRUE.equals(conf.get(EXPECTED))) {
             return null;
         }
         long timeout = TimeUnit.SECONDS.toMillis(ObjectReader.getInt(conf.get(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS), 30));
