@@ -231,7 +231,7 @@ func (l *JarLine) runUpdate(ctx context.Context, conf config.Conf, sources confi
 	dial := func(ctx context.Context) (*leader.Nimbus, error) { return command.AwaitNimbus(ctx, conf, time.Minute) }
 	client := "storm-jar-" + rand.Text()
 	if l.ifChanged {
-		build, err := l.build(sources.ConfDir)
+		build, err := l.build(sources.ConfDir, os.Stderr)
 		if err != nil {
 			return err
 		}

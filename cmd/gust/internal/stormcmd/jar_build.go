@@ -8,20 +8,21 @@
 //   - the arguments, the -c values and STORM_JAR_JVM_OPTS;
 //   - the string constants of the main class's own packages;
 //   - a text file that has been found in this way, such as a Flux file with includes.
+//
+// A name may contain placeholders, such as ${stage}/part.yaml. A pipe cannot be read twice, so a main class that gets one always runs.
 
 package stormcmd
 
 import (
 	"archive/zip"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -30,21 +31,9 @@ import (
 	"github.com/gust-stream/gust/topology/engine/classfile"
 )
 
-// maxSettingsBytes is the size up to which a file is searched for further names.
-const maxSettingsBytes = 1 << 20
-
-var (
-	// nameInText matches what may be a path or a variable. Flux writes a variable as ${ENV-NAME}.
-	nameInText = regexp.MustCompile(`[^\s\x00-\x1f"'=:,;@$\[\]{}()<>]+`)
-	// settingsFile matches the files of a directory that count as settings. Others may be a topology's output.
-	settingsFile = regexp.MustCompile(`\.(properties|ya?ml|json|conf|xml|toml|ini|cfg)$`)
-	// volatileVariable matches the variables that differ between two runs of one deployment job.
-	volatileVariable = regexp.MustCompile(`^(HOSTNAME|PWD|OLDPWD|SHLVL|TERM|_)$`)
-)
-
 // build returns the digest. confDir is on the main class's class path.
-func (l *JarLine) build(confDir string) (versions.Build, error) {
-	in := &inputs{sum: sha256.New(), seen: map[string]bool{}}
+func (l *JarLine) build(confDir string, progress io.Writer) (versions.Build, error) {
+	in := &inputs{sum: sha256.New(), seen: map[string]bool{}, definitions: map[string][]map[string]string{}}
 	fmt.Fprintf(in.sum, "%q %q %q %q", l.Class, l.Args, l.Options, l.artifacts.Artifacts)
 	for _, name := range append([]string{l.Jar}, l.jars...) {
 		if err := in.addContent(name); err != nil {
@@ -63,11 +52,16 @@ func (l *JarLine) build(confDir string) (versions.Build, error) {
 		return nil, fmt.Errorf("topology JAR: %w", err)
 	}
 	for _, text := range texts {
-		in.addNamesIn(text, ".")
+		in.addText(text, ".")
 	}
 	// A change of the daemons' settings must not update every topology.
 	in.seen[filepath.Join(confDir, "storm.yaml")] = !slices.Contains(texts, "readStormConfig")
 	in.addDirectory(confDir)
+	in.addSubstitutedNames()
+	if in.pipe != "" {
+		fmt.Fprintf(progress, "The input from %q cannot be compared with the running version's, so it counts as changed.\n", in.pipe)
+		fmt.Fprint(in.sum, rand.Text())
+	}
 	return in.sum.Sum(nil), nil
 }
 
@@ -109,77 +103,4 @@ func textsOf(class *classfile.Class) []string {
 func isOwnClass(entry, main string) bool {
 	root := func(parts []string) []string { return parts[:min(len(parts)-1, 2)] }
 	return strings.HasSuffix(entry, ".class") && slices.Equal(root(strings.Split(entry, "/")), root(strings.Split(main, ".")))
-}
-
-// inputs adds files and variables to a digest, each once. What cannot be read is left out, because the main class cannot read it either.
-type inputs struct {
-	sum  hash.Hash
-	seen map[string]bool
-}
-
-func (in *inputs) addContent(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	in.seen[filepath.Clean(path)] = true
-	_, err = io.Copy(in.sum, file)
-	return errors.Join(err, file.Close())
-}
-
-// addWord adds what a word of the command line names, as a whole or as the value of an option.
-func (in *inputs) addWord(word string) {
-	_, value, _ := strings.Cut(word, "=")
-	for _, path := range []string{word, value} {
-		in.addFile(path)
-		in.addDirectory(path)
-	}
-	in.addNamesIn(word, ".")
-}
-
-// addNamesIn adds the variables and files that a text names. A relative path may start in the working directory or in dir.
-func (in *inputs) addNamesIn(text, dir string) {
-	in.addFile(text)
-	for _, name := range nameInText.FindAllString(text, -1) {
-		in.addVariable(strings.TrimPrefix(name, "ENV-"))
-		in.addFile(name)
-		in.addFile(filepath.Join(dir, name))
-	}
-}
-
-func (in *inputs) addVariable(name string) {
-	value, isSet := os.LookupEnv(name)
-	if isSet && !volatileVariable.MatchString(name) && !in.seen["$"+name] {
-		in.seen["$"+name] = true
-		fmt.Fprintf(in.sum, "variable %q %q", name, value)
-	}
-}
-
-func (in *inputs) addDirectory(dir string) {
-	entries, _ := os.ReadDir(dir) // Most words name no directory.
-	for _, entry := range entries {
-		if settingsFile.MatchString(entry.Name()) {
-			in.addFile(filepath.Join(dir, entry.Name()))
-		}
-	}
-}
-
-func (in *inputs) addFile(path string) {
-	path = filepath.Clean(path)
-	isKernels := strings.HasPrefix(path, "/proc/") || strings.HasPrefix(path, "/sys/") || strings.HasPrefix(path, "/dev/")
-	if isKernels || in.seen[path] {
-		return
-	}
-	in.seen[path] = true
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return
-	}
-	fmt.Fprintf(in.sum, "file %q %d", path, info.Size())
-	if in.addContent(path) != nil || info.Size() > maxSettingsBytes {
-		return
-	}
-	if text, err := os.ReadFile(path); err == nil {
-		in.addNamesIn(string(text), filepath.Dir(path))
-	}
 }

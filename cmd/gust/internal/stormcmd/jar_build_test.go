@@ -8,10 +8,12 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -24,16 +26,51 @@ func writeFiles(t *testing.T, files map[string]string) {
 	}
 }
 
-func TestTheDigestCoversWhatTheMainClassCanRead(t *testing.T) {
-	t.Chdir(t.TempDir())
+func emptyJar(t *testing.T) string {
+	t.Helper()
 	var jar bytes.Buffer
 	if err := zip.NewWriter(&jar).Close(); err != nil {
 		t.Fatal(err)
 	}
-	writeFiles(t, map[string]string{"app.jar": jar.String(), "flux/words.yaml": "includes: [{file: part.yaml}]\nname: ${ENV-STAGE}\nhost: ${ENV-HOSTNAME}"})
-	line := JarLine{Jar: "app.jar", Class: "Flux", Args: []string{"flux/words.yaml", "--filter=my prod.properties", "out"}}
+	return jar.String()
+}
+
+func TestPipedInputCountsAsChanged(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFiles(t, map[string]string{"app.jar": emptyJar(t)})
+	if err := syscall.Mkfifo("fifo", 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for word, isInput := range map[string]bool{
+		"/dev/stdin": true, "--filter=/dev/fd/63": true, "fifo": true, "/dev/stdout": false, "/dev/fd/2": false, "/dev/null": false, "-": false,
+	} {
+		line := JarLine{Jar: "app.jar", Class: "Flux", Args: []string{word}}
+		var said strings.Builder
+		first, err := line.build("conf", &said)
+		second, errSecond := line.build("conf", &said)
+		if err := errors.Join(err, errSecond); err != nil {
+			t.Fatal(err)
+		}
+		if differs := !bytes.Equal(first, second); differs != isInput {
+			t.Errorf("with %s, two digests differ: %t, want %t", word, differs, isInput)
+		}
+		if explains := strings.Contains(said.String(), "counts as changed"); explains != isInput {
+			t.Errorf("with %s, the command says %q", word, said.String())
+		}
+	}
+}
+
+func TestTheDigestCoversWhatTheMainClassCanRead(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("REGION", "eu")
+	const includes = `includes: [{file: part.yaml}, {file: "${inc.dir}/part.yaml"}, {file: "${ENV-REGION}/${kind}.yaml"}]`
+	writeFiles(t, map[string]string{
+		"app.jar": emptyJar(t), "flux/words.yaml": includes + "\nname: ${ENV-STAGE}\nhost: ${ENV-HOSTNAME}",
+		"places.properties": "inc.dir = etc/prod\nkind: bolts",
+	})
+	line := JarLine{Jar: "app.jar", Class: "Flux", Args: []string{"flux/words.yaml", "--filter=my prod.properties", "-fplaces.properties", "out"}}
 	digest := func() string {
-		build, err := line.build("conf")
+		build, err := line.build("conf", io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,6 +82,9 @@ func TestTheDigestCoversWhatTheMainClassCanRead(t *testing.T) {
 	}{
 		{file: "my prod.properties", counts: true},
 		{file: "flux/part.yaml", counts: true},
+		{file: "etc/prod/part.yaml", counts: true},
+		{file: "eu/bolts.yaml", counts: true},
+		{file: "etc/test/part.yaml"},
 		{file: "conf/app.properties", counts: true},
 		{file: "out/settings.json", counts: true},
 		{variable: "STAGE", counts: true},
