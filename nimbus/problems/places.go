@@ -383,8 +383,9 @@ func (l check) recovery(t *Topology, s State) {
 	case s.Waiting > 0:
 		p.Severity = monitor.Critical
 		p.What = fmt.Sprintf("the keyed state of %s of %q is unreachable", count(s.Waiting, "task"), s.Component)
-		p.Why = "all of it is only on " + strings.Join(s.Missing, ", ")
-		p.Advice = "bring one of these supervisors back; if none will return, give the state up with: gust state rm " + t.word() + " --lost"
+		p.Why = "its newest changes are only on " + strings.Join(s.Missing, ", ")
+		p.Advice = "bring one of these supervisors back, or any other that is down and may have older data; if none will return, " +
+			"give the state up, including any older data, with: gust state rm " + t.word() + " --lost"
 		if s.Stale > 0 {
 			p.Why = fmt.Sprintf("its newest changes are only on %s; older data of %s is on %s",
 				strings.Join(s.Missing, ", "), count(s.Stale, "task"), strings.Join(s.StaleHolders, ", "))

@@ -11,7 +11,8 @@
 //     (task.relinquish); or
 //   - a record lists the data's history as discarded (Peers.discard in audit.go).
 //
-// A record stops naming data only when the data has a complete successor (stateapi/replica/stale.go).
+// A record stops naming data only when the data has a complete successor (stateapi/replica/stale.go). That successor may be lost before a
+// host that was down reads the record, so the host keeps its complete replicas while the state is unavailable.
 //
 // In the first two cases, the supervisor makes the permitting record durable before it deletes. A record that Nimbus later rebuilds from
 // this supervisor's claim therefore does not count on the deleted data. A crash in between leaves data that the next check deletes. A host
@@ -62,6 +63,7 @@ func (k *ReplicaHost) Forget(
 		}
 	}
 	k.mu.Unlock()
+	answered := map[replica.Peer]bool{}
 	for _, def := range quiet {
 		w, err := readRecord(ctx, def.Name)
 		if err != nil {
@@ -71,15 +73,70 @@ func (k *ReplicaHost) Forget(
 			k.requestAudit(def.Name)
 			continue
 		}
-		err = k.dropShards(ctx, def.Name, func(i int, s *hostedShard) bool {
+		isUnnamed := func(i int, s *hostedShard) bool {
 			t := k.tasks[def.Name]
 			return t.def == def && !t.lastRequest.After(began) && !w.Config.Names(self, i) && w.Config.Epoch >= s.Epoch
-		})
-		if err != nil {
+		}
+		if usable := k.usableShards(w, isUnnamed); len(usable) > 0 && !k.isAvailable(ctx, self, w, answered) {
+			k.offerAsStale(ctx, self, w, usable)
+			continue
+		}
+		if err := k.dropShards(ctx, def.Name, isUnnamed); err != nil {
 			return err
 		}
 	}
 	return k.saveRecords(ctx)
+}
+
+// usableShards returns the shards for which chosen returns true, and whose replicas an operator could continue from. It calls chosen with
+// mu held.
+func (k *ReplicaHost) usableShards(w replica.SetRecord, chosen func(shard int, s *hostedShard) bool) (usable []int) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := k.tasks[w.Def.Name]
+	if t == nil || w.Config.Owner == "" {
+		return nil
+	}
+	for i, s := range t.shards {
+		isOfThisState := s.Complete && s.Epoch >= w.Config.Begun
+		if isOfThisState && chosen(i, s) {
+			usable = append(usable, i)
+		}
+	}
+	return usable
+}
+
+// isAvailable reports whether a state waits for no lost supervisor and its primary answers, which shows that newer data than this host's
+// still exists. The record alone does not show that, because Nimbus notices a loss only after a delay. answered has the earlier results.
+func (k *ReplicaHost) isAvailable(ctx context.Context, self replica.Peer, w replica.SetRecord, answered map[replica.Peer]bool) bool {
+	primary := w.Config.Owner
+	switch {
+	case len(w.Missing) > 0:
+		return false
+	case primary == self, k.local == nil:
+		return true
+	}
+	if _, isKnown := answered[primary]; !isKnown {
+		answered[primary] = k.local.remote(primary).answers(ctx)
+	}
+	return answered[primary]
+}
+
+// offerAsStale tells Nimbus of replicas that the record does not name, so that an operator can choose them. The next call of Forget checks
+// the state again.
+func (k *ReplicaHost) offerAsStale(ctx context.Context, self replica.Peer, w replica.SetRecord, shards []int) {
+	k.mu.Lock()
+	if t := k.tasks[w.Def.Name]; t != nil {
+		t.checked = time.Time{}
+	}
+	k.mu.Unlock()
+	if k.local == nil {
+		return
+	}
+	report := replica.Report{Def: w.Def, From: self, Epoch: w.Config.Epoch, Unnamed: shards}
+	if err := k.local.Control.Report(ctx, report); err != nil {
+		k.log.Warn("cannot report the older replicas of an unavailable state", zap.Any("state", w.Def.Name), zap.Error(err))
+	}
 }
 
 // dropShards deletes a task's replicas of the shards for which unneeded returns true. It calls unneeded with mu held.

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,6 +80,38 @@ func TestAMachineReturnsWithOldReplicas(t *testing.T) {
 	b.check()
 	s.lose("m2")
 	s.move(b.def, "m1")
+	b.open(s.machines["m1"])
+	b.check()
+}
+
+// Nimbus counts the failed host as alive while some of its replicas move to a new machine, so the record stops naming these replicas.
+func TestAHostKeepsUnnamedReplicasIfAllNewerCopiesAreLost(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 1, 2)
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.open(s.machines["m0"])
+	b.commit(1, values(1, 2000))
+	s.awaitReplicated(b.def)
+	s.start("m2")
+	s.until("replicas have moved away from m1", func() bool {
+		s.repair()
+		c := s.record().Config
+		return slices.ContainsFunc(c.Copies, func(hosts []replica.Peer) bool { return !slices.Contains(hosts, "m1") })
+	})
+	back := s.leave("m1")
+	s.awaitReplicated(b.def)
+	s.lose("m0")
+	s.lose("m2")
+	back()
+	s.forget()
+	s.mu.Lock()
+	s.homes[b.def.Name] = "m1"
+	s.mu.Unlock()
+	s.decide(b.def.Name)
+	s.decide(b.def.Name, replica.Report{Def: b.def, Keep: replica.KeepStale, Seen: s.record().Config.Stamp()})
+	if missing := s.record().Missing; len(missing) > 0 {
+		t.Fatalf("after the choice of stale data, the state still waits for %v", missing)
+	}
 	b.open(s.machines["m1"])
 	b.check()
 }

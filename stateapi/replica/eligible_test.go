@@ -110,6 +110,23 @@ func TestAReplacedReplicaIsKeptIfItsHostReturnsAfterTheLossOfAllOthers(t *testin
 	s.expectStaleHolders("b")
 }
 
+func TestUnnamedReplicasBecomeStaleOnlyWhileTheStateIsUnavailable(t *testing.T) {
+	t.Parallel()
+	offer := replica.Report{From: "c", Unnamed: []int{0, 1, -1, 1 << 30}}
+	s := replicated(t)
+	before := s.record.Config.Epoch
+	s.decide(offer)
+	if got := s.record.Config.Epoch; got != before {
+		t.Errorf("the offer has raised the epoch of an available state from %d to %d", before, got)
+	}
+	s.live("c")
+	s.view.Home = "c"
+	s.decide()
+	s.expectStaleHolders()
+	s.decide(offer)
+	s.expectStaleHolders("c")
+}
+
 func TestOnlyTheLastDeadHostOfAReplacedReplicaStaysListed(t *testing.T) {
 	t.Parallel()
 	s := replacedWhileDead(t)

@@ -61,8 +61,8 @@ func (w SetRecord) Same(o SetRecord) bool {
 		slices.Equal(w.Starts, o.Starts) && slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
 }
 
-// Report is a message to Nimbus about one state. It comes from the primary, from a supervisor that is to become the primary, or from an
-// operator.
+// Report is a message to Nimbus about one state. It comes from the primary, from a supervisor that is to become the primary, from a
+// replica host, or from an operator.
 type Report struct {
 	Def      stateapi.Definition `json:"def"`
 	From     Peer                `json:"from"`
@@ -78,6 +78,7 @@ type Report struct {
 	Lost     bool                `json:"lost,omitempty"`     // the primary's disk has lost the state
 	Outdated bool                `json:"outdated,omitempty"` // the sender's data is known to lack changes that the sender has confirmed
 	Without  []Peer              `json:"without,omitempty"`  // the primary asks to commit without these replica hosts
+	Unnamed  []int               `json:"unnamed,omitempty"`  // the shards of the sender's complete replicas that the record does not name
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be removed from all supervisors
 	Expired  bool                `json:"expired,omitempty"`  // set with Gone to remove the state only if Nimbus finds it unused
 	Came     string              `json:"came,omitempty"`     // the task's arrival from another site whose keys the primary has imported

@@ -101,6 +101,26 @@ func (s Site) keptUntilReturn(holders []Peer) []Peer {
 	return dead[len(dead)-1:]
 }
 
+// withUnnamed lists a host's unnamed replicas as stale, if the state waits for lost supervisors or its primary is dead. A host can have such
+// replicas if they moved elsewhere after its failure, but before Nimbus noticed the failure. withUnnamed returns false if nothing changes.
+func (w SetRecord) withUnnamed(s Site, r Report) (Config, bool) {
+	next := w.Config
+	isAvailable := len(w.Missing) == 0 && s.alive(next.Owner)
+	isOfThisState := r.Epoch >= next.Begun
+	if isAvailable || !isOfThisState || s.Copies == 0 {
+		return next, false
+	}
+	changed := false
+	for i := range s.Shards {
+		if slices.Contains(r.Unnamed, i) && !next.Names(r.From, i) {
+			next.Stale = withEntry(next.Stale, i, withNewest(ofShard(next.Stale, i), r.From))
+			changed = true
+		}
+	}
+	next.Epoch++
+	return next, changed
+}
+
 // StaleHolders returns the live supervisors from whose stale data an operator can continue a state that waits for lost supervisors. It
 // returns nil if the state does not wait, or if that data does not suffice.
 func (w SetRecord) StaleHolders(live []Candidate) []Peer {

@@ -71,7 +71,7 @@ func TestTheAdviceAfterALossWorks(t *testing.T) {
 			export := t.TempDir()
 			j.StateCommand("export", j.name, export)
 			j.Lose("two")
-			j.awaitProblem("state-recovering", "all of it is only on")
+			j.awaitProblem("state-recovering", "its newest changes are only on")
 			update := make(chan error, 1)
 			go func() { update <- j.submit("more-groups", "--update", "-c", "gust.update.drain.secs=1") }()
 			j.AwaitEvery(time.Second, "the conversion to wait for the lost state", func() bool { return j.hasProblem("updating", "converting") })

@@ -151,7 +151,7 @@ func (h *Host) warnOfFreshStates(ctx context.Context, node string) {
 	for other, report := range reports {
 		for _, c := range report.Components {
 			if there := startedEmpty(fresh, c); len(there) > 0 {
-				h.log.Warn("states start empty here because they have no replicas; their data remains on the tasks' previous supervisor",
+				h.log.Warn("states start empty here, although another supervisor has reported data of the same tasks",
 					zap.String("topology", c.Topology), zap.String("component_id", c.Component), zap.Int32s("tasks", there),
 					zap.String("node", other), zap.String("host", report.Host))
 			}
