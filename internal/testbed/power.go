@@ -44,8 +44,20 @@ func NewPowerDisk(tb testing.TB) *PowerDisk {
 func NewPowerDiskOf(tb testing.TB, bytes int64) *PowerDisk {
 	tb.Helper()
 	SmallDisk(tb, tb.TempDir(), "4k") // skips the test where nothing can be mounted
-	NeedProgram(tb, "mkfs.ext4", "make setup")
+	return newPowerDiskIn(tb, tb.TempDir(), bytes)
+}
+
+// NewPowerDiskInMemory is NewPowerDisk for a test that depends on the latency of syncs, which the machine's other work then cannot raise.
+func NewPowerDiskInMemory(tb testing.TB) *PowerDisk {
+	tb.Helper()
 	base := tb.TempDir()
+	SmallDisk(tb, base, "2g")
+	return newPowerDiskIn(tb, base, powerDiskBytes)
+}
+
+func newPowerDiskIn(tb testing.TB, base string, bytes int64) *PowerDisk {
+	tb.Helper()
+	NeedProgram(tb, "mkfs.ext4", "make setup")
 	d := &PowerDisk{Dir: filepath.Join(base, "disk"), tb: tb, image: filepath.Join(base, "image")}
 	d.must(errors.Join(os.Mkdir(d.Dir, 0o700), os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, bytes)))
 	d.run("mkfs.ext4", "-q", "-F", "-b", "4096", "-J", "size=16", "-E", "lazy_itable_init=1,lazy_journal_init=1", d.image)

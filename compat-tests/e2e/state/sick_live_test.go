@@ -43,7 +43,7 @@ func newSickMachines(t *testing.T) *sickMachines {
 	dir := t.TempDir()
 	noFault(t, os.Mkdir(filepath.Join(dir, "local"), 0o700))
 	for _, name := range names {
-		m.disks[name] = testbed.NewPowerDisk(t)
+		m.disks[name] = testbed.NewPowerDiskInMemory(t) // Nimbus does not blame a network for waits that slow disks explain.
 		noFault(t, os.Symlink(m.disks[name].Dir, filepath.Join(dir, "local", name)))
 	}
 	m.machines = newMachinesIn(t, dir, m.network, nil, names...)
@@ -165,8 +165,16 @@ func TestAPrimaryLeavesAMachineWhoseNetworkCrawls(t *testing.T) {
 	slow := m.id(m.primary)
 	restore := m.network.Crawl(m.primary)
 	what := "the network of " + m.network.Hosts[m.primary] + " is slow"
+	seen := map[string]bool{}
 	m.await("a problem to say that "+what, func() bool {
-		return slices.ContainsFunc(m.problems(), func(p monitor.Problem) bool { return strings.Contains(p.What+p.Why, what) })
+		problems := m.problems()
+		for _, p := range problems {
+			if !seen[p.What] {
+				seen[p.What] = true
+				t.Logf("%s: %s: %s", p.Kind, p.What, p.Why)
+			}
+		}
+		return slices.ContainsFunc(problems, func(p monitor.Problem) bool { return strings.Contains(p.What+p.Why, what) })
 	})
 	m.await("the states to leave the machine", func() bool {
 		return !slices.ContainsFunc(m.records(), func(r statestore.Record) bool { return r.Config.Owner == slow })
