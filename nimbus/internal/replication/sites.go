@@ -97,8 +97,13 @@ func (rc *Controller) replicaSite(d stateapi.Definition, elsewhere []multisite.H
 	return ""
 }
 
-// loadTimeout limits how long a submit waits for a new leader to read the replica-set records.
-const loadTimeout = 10 * time.Second
+const (
+	// loadTimeout limits how long a submit waits for a new leader to read the replica-set records.
+	loadTimeout = 10 * time.Second
+	// reportsLag limits how long an update waits for the sites to report the states that a slide has moved.
+	reportsLag  = 10 * time.Second
+	reportsPoll = 200 * time.Millisecond
+)
 
 // CheckOtherSites refuses a new topology if one of its tasks would start with an empty or stale state while its current state is in
 // another site.
@@ -117,10 +122,38 @@ func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) er
 	if err := rc.checkStale(t); err != nil || t.MultiSite != nil && !t.AtHome() || t.Code.Conf.Bool(config.GustStateTakeStale, false) {
 		return err
 	}
-	report, err := rc.Sites.Report(ctx)
+	all, err := rc.settledHoldings(ctx, t, rc.Model.ByName(t.Name()))
 	if err != nil {
 		return err
 	}
+	if err := submissionOf(t, here).Check(all); err != nil {
+		return refuseMove(t.Name(), t.IsDataflow() && t.MultiSite != nil, err)
+	}
+	return nil
+}
+
+// settledHoldings returns the holdings of all sites for the check of t. The sites' reports lag behind a slide, so it waits for up to
+// reportsLag while they contradict both t and running, the version that t replaces. running may be nil.
+func (rc *Controller) settledHoldings(ctx context.Context, t, running *model.Topology) ([]multisite.Holding, error) {
+	here := rc.cfg.SiteName
+	mayHaveSlid := running != nil && running.MultiSite != nil && running.Code != nil
+	waiting, cancel := context.WithTimeout(ctx, reportsLag)
+	defer cancel()
+	for {
+		report, err := rc.Sites.Report(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all := slices.Concat(rc.currentSnapshot().holdings, report.Holdings)
+		contradicts := func(t *model.Topology) bool { return submissionOf(t, here).Check(all) != nil }
+		lags := mayHaveSlid && contradicts(t) && contradicts(running)
+		if !lags || clock.Wait(waiting, reportsPoll) != nil {
+			return all, nil //nolint:nilerr // After the wait, the last reports decide.
+		}
+	}
+}
+
+func submissionOf(t *model.Topology, here string) multisite.Submission {
 	s := multisite.Submission{
 		Home: here, Topology: t.Name(), Spans: t.MultiSite != nil, Sites: func(id string) []string { return sitesOf(t, id, here) },
 		DropsChanged: t.Code.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged,
@@ -128,10 +161,7 @@ func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) er
 	if t.MultiSite != nil {
 		s.Regions = t.MultiSite.Plan.Placement.Regions
 	}
-	if err := s.Check(slices.Concat(rc.currentSnapshot().holdings, report.Holdings)); err != nil {
-		return refuseMove(t.Name(), t.IsDataflow() && t.MultiSite != nil, err)
-	}
-	return nil
+	return s
 }
 
 // refuseMove explains an error of multisite.Submission.Check. Its advice does not apply to a dataflow whose program names the sites.
