@@ -59,9 +59,9 @@ func (b *Border) ackLocked(anchors []anchor) []anchor {
 func (b *Border) deliver() {
 	if len(b.unconfirmed) == 0 {
 		now := b.now()
-		b.ordering.release(b.tasks, b.trees, now)
+		b.ordering.release(b.trees, now)
 		b.trees.deliver(now, b.sendToWorker)
-		for b.ordering.release(b.tasks, b.trees, now) { // A paced merge may pass on more batches once its lanes have advanced.
+		for b.ordering.release(b.trees, now) { // A paced merge may pass on more batches once its lanes have advanced.
 			b.trees.deliver(now, b.sendToWorker)
 		}
 	}

@@ -171,7 +171,7 @@ func (m *merge) earliest(now time.Duration) (first *source) {
 
 // release moves the staged batches that no awaited source can still precede to the lanes of their tasks, as fast as the pacing allows. It
 // reports whether it has moved a batch.
-func (m *merge) release(all *tasks, t *trees, now time.Duration) (released bool) {
+func (m *merge) release(t *trees, now time.Duration) (released bool) {
 	if m.isStarting(now) {
 		return false
 	}

@@ -343,7 +343,7 @@ func TestStampsAndAgesOutlastARestartAndASlide(t *testing.T) {
 		return us.receivers[fromEU].source.passed > stamp(got.Oldest)
 	})
 	us.mu.Lock()
-	us.ordering.release(us.tasks, us.trees, 0)
+	us.ordering.release(us.trees, 0)
 	us.mu.Unlock()
 	hold(t, us, 1)
 	often.Until(t, "a tuple that the window holds to count as delivered", func() bool {

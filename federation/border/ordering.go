@@ -101,9 +101,9 @@ func (o *ordering) raiseLimits(all []task, lanes []lane) {
 }
 
 // release lets each merge move the staged batches whose turn has come to the lanes, and reports whether any merge did.
-func (o *ordering) release(all *tasks, t *trees, now time.Duration) (released bool) {
+func (o *ordering) release(t *trees, now time.Duration) (released bool) {
 	for _, m := range o.merges {
-		released = m.release(all, t, now) || released
+		released = m.release(t, now) || released
 	}
 	return released
 }

@@ -148,7 +148,7 @@ func (rc *Controller) settledHoldings(ctx context.Context, t, running *model.Top
 		contradicts := func(t *model.Topology) bool { return submissionOf(t, here).Check(all) != nil }
 		lags := mayHaveSlid && contradicts(t) && contradicts(running)
 		if !lags || clock.Wait(waiting, reportsPoll) != nil {
-			return all, nil //nolint:nilerr // After the wait, the last reports decide.
+			return all, nil
 		}
 	}
 }
