@@ -83,10 +83,10 @@ func isPipe(path string) bool {
 	}
 	info, err := os.Stat(path)
 	isNamedPipe := err == nil && info.Mode()&fs.ModeNamedPipe != 0
-	return isNamedPipe && !isKernels(path)
+	return isNamedPipe && !isKernelPath(path)
 }
 
-func isKernels(path string) bool {
+func isKernelPath(path string) bool {
 	return strings.HasPrefix(path, "/proc/") || strings.HasPrefix(path, "/sys/") || strings.HasPrefix(path, "/dev/")
 }
 
@@ -95,7 +95,7 @@ func (in *inputs) addText(text, dir string) {
 	if placeholder.MatchString(text) {
 		in.templates = append(in.templates, template{text, dir})
 	}
-	properties, _ := flux.ParseProperties([]byte(text)) // Most texts are no file of properties.
+	properties, _ := flux.ParseProperties([]byte(text)) // A text that is not in this format defines nothing.
 	for name := range properties {
 		in.definitions[name] = append(in.definitions[name], properties)
 	}
@@ -165,7 +165,7 @@ func (in *inputs) addDirectory(dir string) {
 
 func (in *inputs) addFile(path string) {
 	path = filepath.Clean(path)
-	if isKernels(path) || in.seen[path] {
+	if isKernelPath(path) || in.seen[path] {
 		return
 	}
 	in.seen[path] = true
