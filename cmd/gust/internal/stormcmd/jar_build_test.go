@@ -63,10 +63,10 @@ func TestPipedInputCountsAsChanged(t *testing.T) {
 func TestTheDigestCoversWhatTheMainClassCanRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("REGION", "eu")
-	const includes = `includes: [{file: part.yaml}, {file: "${inc.dir}/part.yaml"}, {file: "${ENV-REGION}/${kind}.yaml"}]`
+	const includes = `includes: [{file: part.yaml}, {file: "${inc.dir}/part.yaml"}, {file: "${ENV-REGION}/${kind}.yaml"}, {file: "${dirs[1]}/x.yaml"}]`
 	writeFiles(t, map[string]string{
 		"app.jar": emptyJar(t), "flux/words.yaml": includes + "\nname: ${ENV-STAGE}\nhost: ${ENV-HOSTNAME}",
-		"places.properties": "inc.dir = etc/prod\nkind: bolts",
+		"places.properties": "inc.dir = etc/prod\nkind: bolts\ndirs = [\"old\", \"new\"]",
 	})
 	line := JarLine{Jar: "app.jar", Class: "Flux", Args: []string{"flux/words.yaml", "--filter=my prod.properties", "-fplaces.properties", "out"}}
 	digest := func() string {
@@ -84,6 +84,8 @@ func TestTheDigestCoversWhatTheMainClassCanRead(t *testing.T) {
 		{file: "flux/part.yaml", counts: true},
 		{file: "etc/prod/part.yaml", counts: true},
 		{file: "eu/bolts.yaml", counts: true},
+		{file: "new/x.yaml", counts: true},
+		{file: "old/x.yaml"},
 		{file: "etc/test/part.yaml"},
 		{file: "conf/app.properties", counts: true},
 		{file: "out/settings.json", counts: true},

@@ -10,6 +10,7 @@ import (
 	"hash"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -96,10 +97,25 @@ func (in *inputs) addText(text, dir string) {
 		in.templates = append(in.templates, template{text, dir})
 	}
 	properties, _ := flux.ParseProperties([]byte(text)) // A text that is not in this format defines nothing.
+	properties = withElements(properties)
 	for name := range properties {
 		in.definitions[name] = append(in.definitions[name], properties)
 	}
 	in.addNamesIn(text, dir)
+}
+
+// withElements adds the properties name[0], name[1] and so on for each list that is written ["a", "b"], as Flux offers them.
+func withElements(properties map[string]string) map[string]string {
+	all := maps.Clone(properties)
+	for name, value := range properties {
+		if !strings.HasPrefix(value, "[") {
+			continue
+		}
+		for i, element := range strings.Split(value, ",") {
+			all[fmt.Sprintf("%s[%d]", name, i)] = strings.Trim(element, `[]"' `)
+		}
+	}
+	return all
 }
 
 // addSubstitutedNames adds what the templates name once their placeholders are replaced. Any text may be the file of properties, so each
