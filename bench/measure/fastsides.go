@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file compares Java workers on one cluster. Each side warms up alone and is then frozen, so that the samples can alternate.
+// This file compares Java workers. Each side warms up alone and is then frozen, so that the samples can alternate.
 
 package measure
 
@@ -25,9 +25,10 @@ const (
 
 // workerSide is one topology of a comparison.
 type workerSide struct {
-	name string
-	conf []string
-	pids []int
+	name    string
+	conf    []string
+	cluster *rig.Cluster
+	pids    []int
 }
 
 func (s *workerSide) signal(signal syscall.Signal) (err error) {
@@ -75,33 +76,45 @@ func (r *Run) compareWorkers(ctx context.Context, job fastJob) error {
 func (r *Run) compareSides(ctx context.Context, job fastJob, sides []*workerSide) error {
 	shape := freezable(2 * len(sides))
 	if slices.ContainsFunc(sides, func(side *workerSide) bool { return side.name == replicatedSide }) {
-		shape.Hosts = []string{"localhost", "127.0.0.2"}
+		shape.Hosts = twoHosts()
 	}
 	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}
 		for _, side := range sides {
-			if err := r.warmUpSide(ctx, c, job, side); err != nil {
-				return err
-			}
+			side.cluster = c
 		}
-		for i := range r.Reps * len(sides) {
-			if err := r.sampleSide(ctx, c, job, sides[i%len(sides)]); err != nil {
-				return err
-			}
-		}
-		for i := 0; i < len(sides) && r.Profile > 0; i++ {
-			if err := r.profileSide(ctx, c, job, sides[i]); err != nil {
-				return err
-			}
-		}
-		return nil
+		return r.takeTurns(ctx, job, sides)
 	})
 }
 
+// twoHosts returns the hosts of a cluster in which a state has a replica.
+func twoHosts() []string { return []string{"localhost", "127.0.0.2"} }
+
+// takeTurns warms up each side on its running cluster, and then samples the sides alternately.
+func (r *Run) takeTurns(ctx context.Context, job fastJob, sides []*workerSide) error {
+	for _, side := range sides {
+		if err := r.warmUpSide(ctx, job, side); err != nil {
+			return err
+		}
+	}
+	for i := range r.Reps * len(sides) {
+		if err := r.sampleSide(ctx, job, sides[i%len(sides)]); err != nil {
+			return err
+		}
+	}
+	for i := 0; i < len(sides) && r.Profile > 0; i++ {
+		if err := r.profileSide(ctx, job, sides[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // profileSide records a side's workers after all samples, and reports how the CPU is divided between them and the daemons with the state server.
-func (r *Run) profileSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
+func (r *Run) profileSide(ctx context.Context, job fastJob, side *workerSide) error {
+	c := side.cluster
 	failed := side.signal(syscall.SIGCONT)
 	for _, pid := range side.pids {
 		failed = errors.Join(failed, r.Site.StartRecording(ctx, pid))
@@ -125,7 +138,8 @@ func (r *Run) profileSide(ctx context.Context, c *rig.Cluster, job fastJob, side
 	return errors.Join(failed, side.signal(syscall.SIGSTOP))
 }
 
-func (r *Run) warmUpSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
+func (r *Run) warmUpSide(ctx context.Context, job fastJob, side *workerSide) error {
+	c := side.cluster
 	others, err := c.Workers()
 	if err != nil {
 		return err
@@ -152,7 +166,7 @@ func (r *Run) warmUpSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 	return errors.Join(err, side.signal(syscall.SIGSTOP))
 }
 
-func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side *workerSide) error {
+func (r *Run) sampleSide(ctx context.Context, job fastJob, side *workerSide) error {
 	if err := errors.Join(side.signal(syscall.SIGCONT), pause(ctx, fastThaw)); err != nil {
 		return err
 	}
@@ -169,7 +183,7 @@ func (r *Run) sampleSide(ctx context.Context, c *rig.Cluster, job fastJob, side 
 	if job.id == idleJob {
 		return nil
 	}
-	rate, took, err := rateOfTasks(c, side.name, job.ledger, from, to)
+	rate, took, err := rateOfTasks(side.cluster, side.name, job.ledger, from, to)
 	if err != nil {
 		return err
 	}

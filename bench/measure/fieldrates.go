@@ -34,9 +34,13 @@ func stateShapes() []stateShape {
 	}
 }
 
+func (s stateShape) job() fastJob {
+	return fastJob{id: "fields-" + s.name, main: fieldsMain, ledger: "spout", conf: s.conf}
+}
+
 // rows compares the side with field state, and for one worker also that with a replica, with the two others.
 func (s stateShape) rows() []report.Row {
-	job := "fields-" + s.name
+	job := s.job().id
 	pair := func(id, title, side string, least float64) []report.Row {
 		return []report.Row{{
 			ID: id, Title: title + ", against the fast path alone", Stock: job + " fast", Gust: job + " " + side, Beside: "fast path",
@@ -50,7 +54,8 @@ func (s stateShape) rows() []report.Row {
 	if s.name == "workers" {
 		return rows
 	}
-	return append(rows, pair(job+"-replica", s.title+" with the default replica", replicatedSide, 0.5)...)
+	rows = append(rows, pair(job+"-replica", s.title+" with the default replica", replicatedSide, 0.5)...)
+	return append(rows, s.releasedRow())
 }
 
 func shapeRows() (rows []report.Row) {
@@ -94,7 +99,7 @@ func (r *Run) sidesOfRows(job string) (sides []*workerSide) {
 func (r *Run) measureShapes(ctx context.Context) error {
 	var jobs []fastJob
 	for _, shape := range stateShapes() {
-		jobs = append(jobs, fastJob{id: "fields-" + shape.name, main: fieldsMain, ledger: "spout", conf: shape.conf})
+		jobs = append(jobs, shape.job())
 	}
 	// The sketch's row shows what a commit of a large snapshot costs, so its commits must not gather more tuples.
 	sketch := []string{"bench.shape=sketch", "topology.max.spout.pending=20", "gust.state.fields.max.waiting=0"}

@@ -35,7 +35,7 @@ func measureFields(ctx context.Context, r *Run) error {
 	if r.skips(rig.Gust) {
 		return nil
 	}
-	steps := []func(context.Context) error{r.measureShapes}
+	steps := []func(context.Context) error{r.measureShapes, r.measureShapesAgainstRelease}
 	for range r.WorkerReps {
 		steps = append(steps, r.fieldRates, r.fieldMemory, r.fieldScans, r.tenMillionKeys)
 	}
@@ -50,7 +50,7 @@ func measureFields(ctx context.Context, r *Run) error {
 // withFields runs the topology on a new cluster, and calls take once a component has begun to count.
 func (r *Run) withFields(ctx context.Context, hosts int, component string, conf []string, take func(*rig.Cluster, rig.Stamp) error) error {
 	shape := rig.Shape{
-		Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}[:hosts],
+		Slots: 1, Hosts: twoHosts()[:hosts],
 		Conf: []string{"gust.worker.cds.enabled: false"}, // making an archive would disturb the samples
 	}
 	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
