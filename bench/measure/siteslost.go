@@ -22,7 +22,7 @@ const lostSiteID = "sites-lost"
 
 func lostSiteRow() report.Row {
 	return report.Row{
-		ID: lostSiteID, Title: "from the kill of a site until its Java bolt with 1 million keys counts again in the standby site", Gust: lostSiteID,
+		ID: lostSiteID, Title: "from the kill of a site until its Java bolt with 1 million keys acks again in the standby site", Gust: lostSiteID,
 		Unit: report.Seconds, Factor: 10, Target: "under 10 s",
 	}
 }
@@ -94,7 +94,7 @@ func (r *Run) timeTakeover(ctx context.Context, home *rig.Cluster, lose func() e
 	if err := lose(); err != nil {
 		return err
 	}
-	bolt, err := home.AwaitAck(ctx, name+"/"+countID, began)
+	bolt, err := home.AwaitAck(ctx, name+"/committed", began) // this ledger has the acks that follow a commit
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (r *Run) timeTakeover(ctx context.Context, home *rig.Cluster, lose func() e
 	}
 	took := bolt.First.Sub(began)
 	r.Samples.AddTime(id, took)
-	r.Say("%s: the bolt counts again after %.1f s, and its worker was launched after %.1f s", id, took.Seconds(), launched.Sub(began).Seconds())
+	r.Say("%s: the bolt acks again after %.1f s, and its worker was launched after %.1f s", id, took.Seconds(), launched.Sub(began).Seconds())
 	return nil
 }
 

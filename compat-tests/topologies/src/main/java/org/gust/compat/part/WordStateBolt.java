@@ -7,6 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.apache.storm.hooks.BaseTaskHook;
+import org.apache.storm.hooks.info.BoltAckInfo;
+import org.apache.storm.spout.CheckpointSpout;
 import org.apache.storm.state.KeyValueState;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.task.TopologyContext;
@@ -55,6 +58,25 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
         index = context.getThisTaskIndex();
         tasks = context.getComponentTasks(context.getThisComponentId()).size();
         tally = new Tally(Ledger.open(conf, context), true);
+        if (conf.containsKey("bench.filled")) {
+            context.addTaskHook(new CommittedAcks(new Tally(Ledger.open(conf, "committed", context.getThisTaskId()), false)));
+        }
+    }
+
+    /** Counts the words that Storm acks. It holds the bolt's own acks back until their checkpoint is committed. */
+    private static final class CommittedAcks extends BaseTaskHook {
+        private final Tally acks;
+
+        CommittedAcks(Tally acks) {
+            this.acks = acks;
+        }
+
+        @Override
+        public void boltAck(BoltAckInfo info) {
+            if (!CheckpointSpout.isCheckpoint(info.tuple)) {
+                acks.one();
+            }
+        }
     }
 
     @Override
