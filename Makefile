@@ -219,8 +219,8 @@ compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
 	@scripts/compat record
 
-bench: build released storm-home storm-stock storm-redis kafka kdc flink connector-parts topologies multilang-children ui-modules $(KUBERNETES_BENCH_PARTS) ## stock Storm and gust side by side, ratios printed
-	@scripts/bench
+bench: build released storm-home storm-stock storm-redis kafka kdc flink connector-parts topologies multilang-children ui-modules $(KUBERNETES_BENCH_PARTS) ## stock Storm and gust side by side, ratios printed (ARGS='--rows readme')
+	@scripts/bench $(ARGS)
 
 soak: build storm-home topologies ## long runs under faults
 	@scripts/soak

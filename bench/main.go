@@ -23,13 +23,13 @@ import (
 
 func main() { os.Exit(execute(os.Args[1:])) }
 
-// readmeID selects the rows behind the README's table and its three headline figures.
+// readmeID selects the rows behind the README's table and its other figures, except for the public applications.
 const readmeID = "readme"
 
 func readmeRows() []string {
 	return []string{
 		"fast-count", "fast-count-tuned", "fast-count-kept", "memory", "start", "jar", "worker-kill", "update-jar-storm", "python-json",
-		"sites-lost", "fields-memory-map", "outage-jar", "outage-jar-one", "outage-jar-one-small",
+		"sites-lost", "fields-memory-map", "outage-jar", "outage-jar-one", "outage-jar-one-small", "fields-replica-20", "fields-random",
 	}
 }
 
