@@ -34,6 +34,8 @@ type fastJob struct {
 	startLimit time.Duration
 }
 
+// fastJobs lists the jobs. Code outside gust limits two of them: the parser takes about a third of the fast worker's time in fast-json, and
+// Trident's own code takes 85 % in fast-trident.
 func fastJobs() []fastJob {
 	const many, atTheEnd = "bench.executors=8", "bench.tally=true"
 	return []fastJob{

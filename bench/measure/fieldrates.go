@@ -101,7 +101,8 @@ func (r *Run) measureShapes(ctx context.Context) error {
 	for _, shape := range stateShapes() {
 		jobs = append(jobs, shape.job())
 	}
-	// The sketch's row shows what a commit of a large snapshot costs, so its commits must not gather more tuples.
+	// The sketch's row shows what a commit of a large snapshot costs, so its commits must not gather more tuples. With 2,000 pending, a Bloom
+	// filter of this shape changes nearly all of its pieces between two commits, and five filters in one worker hold 370 MB of heap.
 	sketch := []string{"bench.shape=sketch", "topology.max.spout.pending=20", "gust.state.fields.max.waiting=0"}
 	jobs = append(jobs, fastJob{id: "fields-sketch", main: fieldsMain, ledger: "spout", conf: sketch},
 		fastJob{id: "fields-random", main: fieldsMain, ledger: countID, conf: []string{"bench.bolt=cells", "bench.words=5000000"}, startLimit: fillLimit})

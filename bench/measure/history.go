@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // This file measures the memory of Nimbus's history of rates. As in monitoring.go the bench is supervisors and workers.
+// The figure is the difference in peak anonymous memory with and without a history. Each topology has 10 components and 21 executors.
 
 package measure
 

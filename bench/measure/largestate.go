@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file measures an update, a drain and the loss of a machine with a state of several gigabytes.
+// This file measures an update, a drain and the loss of a machine with a state of several gigabytes. The baseline of a load
+// only sends bytes. On the same cores, a recovery also verifies checksums, copies the data to a tmpfs, applies the latest changes and
+// answers look-ups.
 
 package measure
 

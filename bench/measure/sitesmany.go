@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file measures what more sites cost a Nimbus that does its own work.
+// This file measures what more sites cost a Nimbus that does its own work. Ten topologies are rebalanced 1,000 times in all, at 100 a
+// second. The 100 supervisors are only registered. The peers are stubs with real connections, of which every tenth keeps disconnecting.
+// No topology spans sites, so that cost is not included.
 
 package measure
 

@@ -2,6 +2,7 @@
 
 // This file measures what users of one topology wait for: its start and the
 // return of a killed worker.
+// Nearly all of gust's time after a kill is the start of Storm's worker, whose activation timer sleeps for a second.
 
 package measure
 
