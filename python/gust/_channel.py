@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import json
 import marshal
+import math
 import os
 import select
 import threading
@@ -28,6 +29,9 @@ _BATCH = 0xC6  # the first byte of a batch, which is followed by its length
 _HEADER = 5
 _END = b"\nend\n"
 _MARSHAL_VERSION = 2
+# The longest system call that waits for input, in seconds. A signal does not interrupt the call if it arrives just before the call or in
+# another thread, and Python runs its handler only after the call has returned.
+_LONGEST_WAIT = 0.25
 
 
 def _plain(value: Any) -> Any:
@@ -115,9 +119,18 @@ class Pipes(Channel):
         """Returns the messages that have arrived, or none after the timeout. Raises EOFError when the worker has closed the pipe."""
         while True:
             messages = list(iter(self._cut, None))
-            if messages or (timeout is not None and not select.select([self._source], [], [], timeout)[0]):
+            if messages or not self._await_input(timeout):
                 return messages
             self._fill()
+
+    def _await_input(self, timeout: float | None) -> bool:
+        """Returns whether the pipe has become readable within the timeout."""
+        remaining = math.inf if timeout is None else timeout
+        while not select.select([self._source], [], [], min(remaining, _LONGEST_WAIT))[0]:
+            remaining -= _LONGEST_WAIT
+            if remaining <= 0:
+                return False
+        return True
 
     def _fill(self) -> None:
         data = os.read(self._source, 1 << 16)

@@ -2,6 +2,9 @@
 """Components as processes, on plain multilang. The tests of package multilang run them on binary batches."""
 
 import signal
+import sys
+import time
+from pathlib import Path
 
 import pytest
 
@@ -149,6 +152,32 @@ def test_the_last_batch_is_processed(start, end):
     assert child.until("emit")[-1]["tuple"] == [2]
     if end != "flush":
         assert child.process.wait() == 0
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+def test_a_signal_that_does_not_interrupt_the_wait_ends_the_process(start):
+    # A signal just before the wait has the same effect as this one, which another thread receives.
+    source = """
+        import signal, threading, gust
+
+        class It(gust.BatchBolt):
+            batch_seconds = 3600
+
+            def process_batch(self, tuples):
+                self.emit(len(tuples))
+
+        threading.Thread(target=threading.Event().wait, daemon=True).start()
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+    """
+    child = start(source)
+    child.send("a", "b")
+    child.beat()
+    child.until("sync")
+    while "(sleeping)" not in Path(f"/proc/{child.process.pid}/status").read_text():
+        time.sleep(0.01)
+    child.process.send_signal(signal.SIGTERM)
+    assert child.process.wait(timeout=30) == 0
+    assert child.until("emit")[-1]["tuple"] == [2]
 
 
 def test_a_forked_process_ends_at_sigterm(start):
