@@ -138,6 +138,7 @@ ui-picture: build storm-home ui-modules ## take the README's picture, docs/ui.pn
 
 demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and Maven
 	@scripts/setup --demo
+	@echo "demo: building gust, which takes a few minutes the first time"
 	@$(MAKE) -s build
 	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
 	@scripts/demo
