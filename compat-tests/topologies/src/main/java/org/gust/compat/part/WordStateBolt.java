@@ -63,7 +63,7 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
         }
     }
 
-    /** Counts the words that Storm acks. It holds the bolt's own acks back until their checkpoint is committed. */
+    /** Counts the acks that Storm sends. Storm holds a stateful bolt's acks back until their checkpoint is committed. */
     private static final class CommittedAcks extends BaseTaskHook {
         private final Tally acks;
 
