@@ -49,6 +49,7 @@ func (c *Controller) checkFields(ctx context.Context, p *proposal, stateful stat
 	}
 	p.noteEmptyFields(fields, dropsAll)
 	p.noteUncheckedLambdas(fields)
+	p.noteChangedSettings(fields, dropsAll)
 	if unread == nil && p.kind == update.Updated {
 		p.rereadForEmptied(fields, dropsAll, stateful)
 	}
@@ -61,6 +62,25 @@ func (p *proposal) noteUncheckedLambdas(fields comparison) {
 		if fields[name].mayMistakeLambdas {
 			p.warn(fmt.Sprintf("the kept fields of %.200q hold lambdas that an earlier release has stored by their numbers; they come back as other "+
 				"lambdas if the new JAR has added, removed or reordered lambdas in their classes, or comes from another compiler", name))
+		}
+	}
+}
+
+// noteChangedSettings warns of the values, such as arguments of a constructor, that change in a bolt whose fields are restored.
+func (p *proposal) noteChangedSettings(fields comparison, dropsAll bool) {
+	some := func(paths []string) []string { return paths[:min(len(paths), namedMisfits)] }
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if fields[name].isEmptied(dropsAll) {
+			continue
+		}
+		settings := fields[name].settings
+		if len(settings.Overwritten) > 0 {
+			p.warn(fmt.Sprintf("the new values of %.200q in the bolt %.200q have no effect, because they are inside kept objects; "+
+				"to apply them, name only the data fields of these objects in %s", some(settings.Overwritten), name, config.GustStateFields))
+		}
+		if len(settings.Applied) > 0 {
+			p.warn(fmt.Sprintf("the bolt %.200q has new values of %.200q, but its kept fields were filled under the old values; if the fields depend on them, "+
+				"as the slots of a window do, the bolt may fail or give wrong results until its state is removed", name, some(settings.Applied)))
 		}
 	}
 }

@@ -36,6 +36,8 @@ type boltComparison struct {
 	hasOtherStates bool
 	// mayMistakeLambdas is true if the JAR has changed, and the bolt has lambdas that an earlier release has stored by their numbers.
 	mayMistakeLambdas bool
+	// settings has the values of the bolt's instance that the new version changes.
+	settings fieldfit.Settings
 }
 
 // misfits returns the fields that do not fit, by BOLT/FIELD.
@@ -89,6 +91,15 @@ func (s *storedBolt) hasUncheckedLambdas() bool {
 	return slices.ContainsFunc(slices.Concat(s.tasks...), fieldfit.Stored.HasUncheckedLambdas)
 }
 
+// paths returns the paths of the kept fields of all tasks.
+func (s *storedBolt) paths() (paths []string) {
+	for _, field := range slices.Concat(s.tasks...) {
+		paths = append(paths, field.Path)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
 // compareFields compares the kept fields with a submission. With an error, the result lacks some tasks.
 func (c *Controller) compareFields(ctx context.Context, t *model.Topology, v *model.Versions, s *model.Submission, renamed map[string]string) (
 	comparison, error,
@@ -128,6 +139,7 @@ func (c *Controller) compareFields(ctx context.Context, t *model.Topology, v *mo
 		next := fieldfit.Bolt{Jar: newJar, Class: boltClass(code, name)}
 		all[name] = bolt.compare(old, next, settings.Components[name])
 		all[name].mayMistakeLambdas = bolt.hasUncheckedLambdas() && !oldJar.HasClassesOf(newJar)
+		all[name].settings = fieldfit.ChangedSettings(serializedBolt(writer, id), serializedBolt(code, name), bolt.paths())
 	}
 	return all, unread
 }
@@ -152,6 +164,14 @@ func boltClass(code *model.Code, id string) string {
 	}
 	class, _ := fieldstate.BoltClass(bolt.BoltObject.SerializedJava)
 	return class
+}
+
+// serializedBolt returns nil if the code has no such Java bolt.
+func serializedBolt(code *model.Code, id string) []byte {
+	if bolt := code.User.Bolts[id]; bolt != nil {
+		return bolt.BoltObject.SerializedJava
+	}
+	return nil
 }
 
 func jarOf(file *os.File, code *model.Code) (*fieldfit.Jar, error) {
