@@ -24,6 +24,7 @@ import org.apache.storm.messaging.TaskMessage;
 import org.apache.storm.messaging.netty.BackPressureStatus;
 import org.apache.storm.messaging.netty.Client;
 import org.apache.storm.shade.io.netty.channel.Channel;
+import org.apache.storm.shade.io.netty.channel.group.ChannelGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -257,7 +258,9 @@ final class Links {
         }
         nextStatus = now + STATUS_EVERY;
         if (all.stream().anyMatch(link -> link.isGateway)) {
-            state.getReceiver().sendBackPressureStatus(Seam.TRACKER.<BackPressureTracker>get(state).getCurrStatus());
+            // The server's own method would log each status.
+            ChannelGroup channels = Seam.SERVER_CHANNELS.get(state.getReceiver());
+            channels.writeAndFlush(Seam.TRACKER.<BackPressureTracker>get(state).getCurrStatus());
         }
     }
 

@@ -20,10 +20,12 @@ import org.apache.storm.executor.bolt.BoltOutputCollectorImpl;
 import org.apache.storm.executor.spout.SpoutExecutor;
 import org.apache.storm.executor.spout.SpoutOutputCollectorImpl;
 import org.apache.storm.messaging.DeserializingConnectionCallback;
+import org.apache.storm.messaging.IConnection;
 import org.apache.storm.messaging.IConnectionCallback;
 import org.apache.storm.messaging.netty.Client;
 import org.apache.storm.policy.IWaitStrategy;
 import org.apache.storm.shade.io.netty.bootstrap.Bootstrap;
+import org.apache.storm.shade.io.netty.channel.group.ChannelGroup;
 import org.apache.storm.spout.ISpoutOutputCollector;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.IOutputCollector;
@@ -59,6 +61,7 @@ enum Seam {
     TASK_SLOTS(WorkerState.class, "cachedTaskToNodePort", AtomicReference.class),
     TRACKER_WORKER(BackPressureTracker.class, "workerId", String.class),
     PENDING_BUCKETS(RotatingMap.class, "buckets", LinkedList.class),
+    SERVER_CHANNELS(serverClass(), "allChannels", ChannelGroup.class),
     CLIENT_BOOTSTRAP(Client.class, "bootstrap", Bootstrap.class),
     CLIENT_CHANNEL(Client.class, "channelRef", AtomicReference.class),
     CLIENT_SENT(Client.class, "messagesSent", AtomicInteger.class),
@@ -73,6 +76,15 @@ enum Seam {
         this.owner = owner;
         this.fieldName = fieldName;
         this.type = type;
+    }
+
+    /** Storm's server is not a public class. If it is missing, its field counts as missing. */
+    private static Class<?> serverClass() {
+        try {
+            return Class.forName("org.apache.storm.messaging.netty.Server", false, Client.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            return IConnection.class;
+        }
     }
 
     /** Throws an {@link IllegalStateException} that names the first field that is missing. */
