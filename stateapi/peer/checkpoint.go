@@ -105,12 +105,11 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
 	c := checkpoint{Version: layout, From: k.journal.End(), BaseFile: k.baseFile}
 	c.Records = slices.Collect(maps.Values(k.records.byName))
-	keep := c.From
+	keep := min(c.From, k.oldestNeeded())
 	for _, t := range k.tasks {
 		saved := savedTask{Task: t.def, Fence: t.fence, Shards: map[int]savedShard{}}
 		for i, s := range t.shards {
 			saved.Shards[i] = savedShard{*s, s.Position.Written}
-			keep = min(keep, s.oldest(keep))
 		}
 		c.Tasks = append(c.Tasks, saved)
 	}
@@ -138,6 +137,17 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 	}
 	defer k.filesMu.Unlock()
 	return k.journal.Truncate(keep)
+}
+
+// oldestNeeded returns the position up to which no replica needs the journal. The caller holds mu.
+func (k *ReplicaHost) oldestNeeded() uint64 {
+	needed := k.journal.End()
+	for _, t := range k.tasks {
+		for _, s := range t.shards {
+			needed = s.oldest(needed)
+		}
+	}
+	return needed
 }
 
 // oldest returns the journal position of the oldest part that the replica still needs, or the argument if the replica needs no earlier

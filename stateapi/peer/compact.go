@@ -30,6 +30,7 @@ import (
 	"github.com/gust-stream/gust/internal/sys/room"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
+	"github.com/gust-stream/gust/stateapi/journal"
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
@@ -47,6 +48,8 @@ const (
 	// maxJournalBytes is how far the journal may grow past a part before that part is merged or moved, so that shards that rarely change do
 	// not keep the journal from being truncated.
 	maxJournalBytes = 256 << 20
+	// idleJournalBytes replaces maxJournalBytes for the coded replicas of an idle host, whose parts are cheap to move.
+	idleJournalBytes = 8 << 20
 	// checkpointEvery is the number of journal bytes between two checkpoints.
 	checkpointEvery = 32 << 20
 	// scratchCapacity is the size of the address space that is reserved for the table in which one shard is merged.
@@ -86,14 +89,11 @@ func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 			failed = time.Now()
 		}
 		k.carryForward(ctx)
-		k.mu.Lock()
-		due := k.journal.End()-k.saved > checkpointEvery
-		k.mu.Unlock()
 		var err error
 		if k.deleted.Swap(false) {
 			k.removeObsolete()
 			err = k.withReserve(func() error { return k.saveCheckpoint(ctx) })
-		} else if due {
+		} else if k.isCheckpointDue() {
 			err = k.saveCheckpoint(ctx)
 		}
 		if err != nil {
@@ -102,6 +102,19 @@ func (k *ReplicaHost) Run(ctx context.Context, arenaDir string) error {
 		_ = clock.Wait(ctx, scanPause) // The error is ignored, because the loop's next select notices the end of ctx.
 	}
 }
+
+// isCheckpointDue reports whether the journal has grown enough since the last checkpoint, or whether an idle host can free one of its files.
+func (k *ReplicaHost) isCheckpointDue() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.journal.End()-k.saved > checkpointEvery {
+		return true
+	}
+	return k.isIdle() && k.oldestNeeded() > k.journal.Start()+journal.DefaultFileSize
+}
+
+// isIdle reports whether no peer has made a request for idlePause. The caller holds mu.
+func (k *ReplicaHost) isIdle() bool { return time.Since(k.lastRequest) > idlePause }
 
 // mergeDue merges all tails that are too long, and a few tails if the host has too many parts. It returns false if a merge has failed.
 func (k *ReplicaHost) mergeDue(ctx context.Context, arenaDir string) bool {
@@ -144,15 +157,19 @@ func (k *ReplicaHost) nextMerge() (shardView, bool) {
 	defer k.mu.Unlock()
 	recovering := k.fetches.Load() > 0
 	end := k.journal.End()
-	idle := time.Since(k.lastRequest) > idlePause
+	idle := k.isIdle()
 	for _, t := range k.tasks {
 		for i, s := range t.shards {
 			maxTail := max(minTailBytes, s.BaseBytes/4)
 			if idle {
 				maxTail = int64(idleTailRatio * float64(s.BaseBytes))
 			}
+			maxPinned := uint64(maxJournalBytes)
+			if idle && s.Stripe.Coded() {
+				maxPinned = idleJournalBytes
+			}
 			first := s.spilled()
-			holdsUp := first < len(s.Tail) && end-s.Tail[first].Position > maxJournalBytes
+			holdsUp := first < len(s.Tail) && end-s.Tail[first].Position > maxPinned
 			if s.Complete && (holdsUp || !recovering && !s.Stripe.Coded() && s.tailBytes() > maxTail) {
 				return shardView{t.def, i, *s}, true
 			}

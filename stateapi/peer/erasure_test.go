@@ -173,6 +173,20 @@ func TestALongTailIsCodedIntoNewPieces(t *testing.T) {
 	b.succeed(s, "m1", "m3")
 }
 
+func TestAnIdleHostFreesTheJournalBehindACodedTail(t *testing.T) {
+	testbed.Long(t)
+	t.Parallel()
+	s, b := filled(t, 4)
+	s.want(2, 3)
+	s.coded(b.def, 2, 3)
+	host := s.machines["m1"].host
+	b.commit(3, values(3, 50))
+	b.must(host.PadJournal())
+	b.commit(4, values(4, 50))
+	s.until("the journal's first file is gone", func() bool { return host.JournalStart() > 0 })
+	b.succeed(s, "m1", "m3")
+}
+
 // flip changes a byte of each piece that a machine stores.
 func (m *machine) flip(t *testing.T, at int) {
 	t.Helper()

@@ -2,6 +2,8 @@
 
 package peer
 
+import "github.com/gust-stream/gust/stateapi/journal"
+
 // SetQueueMemory sets how many bytes of changes a transfer queues in memory. It must be called before a transfer begins.
 func (p *Peers) SetQueueMemory(bytes int) { p.queueMemory = bytes }
 
@@ -40,3 +42,17 @@ func (k *ReplicaHost) Parts() (parts int) {
 	}
 	return parts
 }
+
+// PadJournal appends more than a file's worth of entries that no replica needs.
+func (k *ReplicaHost) PadJournal() error {
+	padding := make([]byte, 1<<20)
+	for range journal.DefaultFileSize/len(padding) + 16 {
+		if _, _, err := k.journal.Append(1, padding); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// JournalStart returns the position up to which the journal has been truncated.
+func (k *ReplicaHost) JournalStart() uint64 { return k.journal.Start() }
