@@ -28,8 +28,7 @@ const readmeID = "readme"
 
 func readmeRows() []string {
 	return []string{
-		"fast-count", "fast-count-tuned", "fast-count-kept", "memory", "start", "jar", "lost-crash", "update-jar-storm", "python-json",
-		"sites-lost", "fields-memory-map", "outage-jar", "outage-jar-one", "outage-jar-one-small", "fields-replica-20", "fields-random",
+		"fast-count", "fast-count-kept", "memory", "start", "jar", "lost-crash", "update-jar-storm", "python-json", "fields-replica-20", "fields-random",
 	}
 }
 
