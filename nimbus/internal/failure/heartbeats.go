@@ -5,6 +5,7 @@
 package failure
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -168,7 +169,7 @@ func (l *heartbeats) ForgetTopology(id string) {
 	delete(l.hostFloors, id)
 }
 
-// ForgetSupervisors drops the heartbeats of the supervisors for which keep returns false.
+// ForgetSupervisors drops everything that is known of the supervisors for which keep returns false.
 func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,9 +177,18 @@ func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
 		if !keep(node) {
 			delete(l.supervisors, node)
 			delete(l.rosters, node)
-			delete(l.reached, node)
 			clear(l.hostFloors)
 		}
+	}
+	// A witness may answer about a supervisor that has sent no heartbeat, or that is already forgotten.
+	for _, answers := range []map[string]time.Time{l.reached, l.missed} {
+		maps.DeleteFunc(answers, func(node string, _ time.Time) bool { return !keep(node) })
+	}
+	for _, slots := range l.deaths {
+		maps.DeleteFunc(slots, func(slot model.Slot, _ model.WorkerDeaths) bool { return !keep(slot.Node) })
+	}
+	for _, slots := range l.launches {
+		maps.DeleteFunc(slots, func(slot model.Slot, _ time.Time) bool { return !keep(slot.Node) })
 	}
 }
 
