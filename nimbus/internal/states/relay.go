@@ -102,6 +102,9 @@ func (s *Service) client(addr string) relay.Caller {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.clients[addr] == nil {
+		if len(s.clients) >= maxClients {
+			clear(s.clients) // Calls in progress go on, and each client's timer closes its idle connections.
+		}
 		cfg := s.cfg.Supervisors.Config(rpc.ClientConfig{CallTimeout: relayTimeout})
 		s.clients[addr] = relay.NewClient(func(ctx context.Context) (relay.Conn, error) { return rpc.Dial(ctx, addr, cfg) })
 	}

@@ -29,6 +29,8 @@ const (
 	maxCalls = 256
 	// maxName limits the length of a topology's name and of an owner.
 	maxName = 1024
+	// maxClients limits the addresses of supervisors for which a client is kept. In containers, each restart may bring a new address.
+	maxClients = 4096
 )
 
 // Config holds the settings of a Service.
