@@ -5,9 +5,12 @@
 package statehost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/gust-stream/gust/cluster"
@@ -18,6 +21,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
+// maxAddrs limits the supervisors whose last address is remembered. The limit is a count and not an age, because a connection that has lasted
+// for months needs its address again if it breaks while the cluster state is unreachable.
+const maxAddrs = 4096
+
 var _ peer.Control = (*control)(nil)
 
 // control communicates with Nimbus through the cluster state. Commits depend on neither of the two.
@@ -26,12 +33,19 @@ type control struct {
 	cluster  Cluster
 	sessions <-chan struct{}
 
-	mu    sync.Mutex
-	addrs map[replica.Peer]string // the last known addresses; guarded by mu
+	mu      sync.Mutex // guards the fields below
+	addrs   map[replica.Peer]knownAddr
+	lookups uint64 // counts the lookups that have succeeded
+}
+
+// knownAddr is the last known address of a supervisor, with the number of the lookup that found it.
+type knownAddr struct {
+	addr   string
+	lookup uint64
 }
 
 func newControl(state Cluster, node string, sessions <-chan struct{}) *control {
-	return &control{node: node, cluster: state, sessions: sessions, addrs: map[replica.Peer]string{}}
+	return &control{node: node, cluster: state, sessions: sessions, addrs: map[replica.Peer]knownAddr{}}
 }
 
 // Word reads the current replica-set record of a state.
@@ -55,7 +69,7 @@ func (c *control) Addr(ctx context.Context, p replica.Peer) (string, error) {
 	found, ok, err := c.cluster.StatePeer(ctx, string(p))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if old := c.addrs[p]; err != nil && old != "" {
+	if old := c.addrs[p].addr; err != nil && old != "" {
 		return old, nil
 	}
 	switch {
@@ -64,8 +78,18 @@ func (c *control) Addr(ctx context.Context, p replica.Peer) (string, error) {
 	case !ok:
 		return "", fmt.Errorf("supervisor %s is not accepting replicas", p)
 	}
-	c.addrs[p] = found.Addr
+	c.remember(p, found.Addr)
 	return found.Addr, nil
+}
+
+// remember stores an address. Beyond maxAddrs, it drops the one that was looked up least recently. The caller holds mu.
+func (c *control) remember(p replica.Peer, addr string) {
+	c.lookups++
+	c.addrs[p] = knownAddr{addr: addr, lookup: c.lookups}
+	if len(c.addrs) > maxAddrs {
+		byLookup := func(a, b replica.Peer) int { return cmp.Compare(c.addrs[a].lookup, c.addrs[b].lookup) }
+		delete(c.addrs, slices.MinFunc(slices.Collect(maps.Keys(c.addrs)), byLookup))
+	}
 }
 
 // withdraw removes the reports of an earlier process of this supervisor that Nimbus has not acted on.
