@@ -204,6 +204,9 @@ func (g *Gateway) serveWatch(conn net.Conn, host string) {
 		g.term.mu.Lock()
 		defer g.term.mu.Unlock()
 		g.term.standbys[host] += change
+		if g.term.standbys[host] == 0 {
+			delete(g.term.standbys, host)
+		}
 	}
 	count(1)
 	defer count(-1)
