@@ -93,7 +93,8 @@ func (l check) remedy(v Volume) string {
 	case v.Supervisor == "":
 		return "enlarge that file system, or delete files from it, such as unused blobs (storm blobstore list)"
 	}
-	return "enlarge that file system, or delete files from it, such as old logs and unused states (gust state ls)"
+	return "enlarge that file system, or delete files from it, such as old logs and unused states (gust state ls); " +
+		"restore or remove any damaged state, because the journal grows while one is kept"
 }
 
 // lowSpace reports all volumes that are nearly full as one problem, because state grows evenly and fills all machines together.

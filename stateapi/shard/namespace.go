@@ -373,7 +373,18 @@ func (n *namespace) lockApplied(ctx context.Context) error {
 
 // faultError returns the fault, prefixed with the namespace's name. The caller holds mu.
 func (n *namespace) faultError() error {
-	return fmt.Errorf("%s: %w", describe(n.saved.Def.Name), n.fault)
+	return fmt.Errorf("%s: %w", describe(n.saved.Def.Name), n.explainedFault())
+}
+
+// explainedFault returns the fault, with a warning if it is lasting damage that keeps the journal from being truncated. The journal has the
+// only copy of the namespace's commits since its last snapshot, so snapshots carry it over at its old position. That does not apply once
+// saved.Damaged is set. The caller holds mu.
+func (n *namespace) explainedFault() error {
+	isLasting := errors.Is(n.fault, stateapi.ErrCorrupt) && !n.needsRebuild && !n.gone
+	if !isLasting || n.saved.Damaged != "" {
+		return n.fault
+	}
+	return fmt.Errorf("%w; this machine's journal grows and fills its disk until the state is restored or removed", n.fault)
 }
 
 // String returns the namespace's name for messages. The caller must not hold mu.
@@ -399,7 +410,7 @@ func (n *namespace) info() Info {
 	s := n.saved
 	i := Info{
 		Definition: s.Def, NamespaceID: s.ID, Session: s.Session, Commit: s.Commit, Prepared: s.Prepared, TxID: s.TxID,
-		Opened: s.Used, Damage: n.fault, Expired: n.expired.Load(), Loading: n.load != nil,
+		Opened: s.Used, Damage: n.explainedFault(), Expired: n.expired.Load(), Loading: n.load != nil,
 	}
 	if n.table != nil {
 		i.Applied = n.table.Applied()
