@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/telemetry/failurelog"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/znode"
 )
@@ -151,6 +152,7 @@ func TestOfTwoProcessesWithOneMemoryOneGivesWay(t *testing.T) {
 		twin := *original
 		twin.Dir = clone(t, id.Dir)
 		twin.nodes = s.connect().Nodes()
+		twin.diskFaults = failurelog.New(zap.NewNop(), "failed", "recovered")
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		ended := make(chan *DuplicateError, 2)
