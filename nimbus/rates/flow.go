@@ -110,6 +110,9 @@ func (m *Meter) Fill(f *monitor.Flow, snapshot Inputs) {
 		if c.Kind == monitor.Spout && (rate.sum.CompleteMillis > 0 || e.Counts.Emitted(trackingStream) > 0) {
 			tracked[c.ID] = true
 		}
+		if g := e.Counts.Gauge(); c.Kind == monitor.Spout && g != nil {
+			strains[c.ID].pending += float64(g.Pending)
+		}
 		if c.Kind == monitor.Bolt {
 			busy := rate.addLoad(e, c, strains[c.ID], snapshot.Shell)
 			m.executors[i].noteSaturation(e, c, busy, snapshot)

@@ -15,7 +15,7 @@ import (
 // missedSamples is how many usual sampling intervals may pass without a tuple before a slow bolt counts as idle.
 const missedSamples = 3
 
-// strain holds the load figures of a bolt that monitor.Component has no fields for.
+// strain holds the load figures of a component that monitor.Component has no fields for.
 type strain struct {
 	// measured is the highest measured, not estimated, capacity of its executors.
 	measured float64
@@ -23,6 +23,8 @@ type strain struct {
 	processMillis float64
 	// possible is the highest capacity that the measurements allow for, given that a sample may just have been missed.
 	possible float64
+	// pending is the number of a spout's pending tuples, as far as its workers report it.
+	pending float64
 }
 
 // addLoad adds an executor's capacity and queue length to its bolt. For a shell bolt it also adds the busy time of the child processes

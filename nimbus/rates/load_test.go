@@ -22,6 +22,11 @@ func onJava(t *testing.T, w stats.Worker, n int64, millis float64, gauges ...byt
 	t.Helper()
 	counted := statstest.Steady(false, n, millis)
 	counted.Specific.Bolt.ExecuteMsAvg = statstest.Steady(false, n, 0).Specific.Bolt.ExecuteMsAvg
+	return withGauges(t, "split", w, counted, gauges)
+}
+
+func withGauges(t *testing.T, component string, w stats.Worker, counted *storm.ExecutorStats, gauges []byte) stats.Executor {
+	t.Helper()
 	plain, err := thrift.NewTSerializer().Write(t.Context(), &storm.ClusterWorkerHeartbeat{
 		ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{{TaskStart: 1, TaskEnd: 1}: counted},
 	})
@@ -33,7 +38,7 @@ func onJava(t *testing.T, w stats.Worker, n int64, millis float64, gauges ...byt
 	if err != nil {
 		t.Fatal(err)
 	}
-	return stats.Executor{First: w.Port, Last: w.Port, Component: "split", Worker: &w, Counts: beat.Executors[storm.ExecutorID{1, 1}]}
+	return stats.Executor{First: w.Port, Last: w.Port, Component: component, Worker: &w, Counts: beat.Executors[storm.ExecutorID{1, 1}]}
 }
 
 func TestTheFastPathMeasuresThreadsButNotChildren(t *testing.T) {
@@ -88,6 +93,20 @@ func TestShellBoltsOnJavaWorkers(t *testing.T) {
 		}, told(t, "spout", stats.Worker{Port: 1, Time: 100, Uptime: 100}, 2000, c.millis+1), onJava(t, stats.Worker{Port: 2, Time: 100, Uptime: 100}, 2000, c.millis))
 		if bolt := f.Components[1]; bolt.Capacity != c.capacity || bolt.Queued != c.queued || bolt.BackPressure != c.backPressure {
 			t.Errorf("%s: %+v", name, bolt)
+		}
+	}
+}
+
+// The bolt has become slow, and the tuples that it completes have not waited as long as those behind them will.
+func TestASlowShellBoltHoldsUpASpoutAsSoonAsThatIsAtItsLimit(t *testing.T) {
+	t.Parallel()
+	inputs := rates.Inputs{Now: time.Unix(100, 0), Shell: func(string) bool { return true }, Limits: func(string) rates.Limits { return rates.Limits{Pending: 100} }}
+	for pending, want := range map[string]bool{"60": false, "100": true} {
+		gauges := []byte(`{"executors": [{"task": 1, "pending": ` + pending + `}]}`)
+		spout := withGauges(t, "spout", stats.Worker{Port: 1, Time: 100, Uptime: 100}, statstest.Steady(true, 50, 20_000), gauges)
+		f := read(&rates.Meter{}, inputs, spout, onJava(t, stats.Worker{Port: 2, Time: 100, Uptime: 100}, 50, 20_000))
+		if bolt := f.Components[1]; bolt.BackPressure != want {
+			t.Errorf("%s pending: %+v", pending, bolt)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func findBackPressure(f *monitor.Flow, strains map[string]*strain, limits func(c
 		}
 		if s := strains[bolt.ID]; round(s.measured) < full {
 			bolt.BackPressure = slices.ContainsFunc(spouts, func(spout monitor.Component) bool {
-				return heldUp(&spout, limits(spout.ID).Pending, s.processMillis)
+				return heldUp(&spout, strains[spout.ID].pending, limits(spout.ID).Pending, s.processMillis)
 			})
 			continue
 		}
@@ -85,10 +85,21 @@ func unhindered(spout *monitor.Component, pending int64, bolt *monitor.Component
 		(pending == 0 || (spout.Acked+spout.Failed)*secs < float64(pending)*float64(spout.Tasks)/2) && bolt.Executed*secs < float64(queue)/2
 }
 
-// heldUp reports whether a bolt with this process latency throttles a spout: tuples spend at least half of their time in the bolt, and the
-// spout is at half of its pending limit or its tuples time out.
-func heldUp(spout *monitor.Component, pending int64, processMillis float64) bool {
+// heldUp reports whether a bolt with this process latency throttles a spout. Tuples must spend at least half of their time in the bolt,
+// and one of these must hold:
+//   - The spout is at half of its pending limit on average.
+//   - The bolt takes long, and the spout's tuples time out.
+//   - The bolt takes long, and the spout is at its limit now. The average follows only as fast as the tuples complete.
+func heldUp(spout *monitor.Component, pendingNow float64, limit int64, processMillis float64) bool {
+	if processMillis < spout.Latency/2 {
+		return false
+	}
+	allowed := float64(limit) * float64(spout.Tasks)
 	underWay := (spout.Acked + spout.Failed) * spout.Latency / 1000
-	return processMillis >= spout.Latency/2 &&
-		(pending > 0 && underWay >= float64(pending)*float64(spout.Tasks)/2 || spout.Failed > 0 && processMillis >= longWait)
+	if limit > 0 && underWay >= allowed/2 {
+		return true
+	}
+	isAtLimit := limit > 0 && pendingNow >= allowed
+	suffers := isAtLimit || spout.Failed > 0
+	return suffers && processMillis >= longWait
 }
