@@ -201,7 +201,7 @@ func (d *driver) dataflowTrouble(now *stats.Topology) (found trouble) {
 		if r.Phase != monitor.Running && r.Phase != monitor.Ended {
 			found = worse(found, trouble{why: why, fatal: r.Phase == monitor.Halted || r.Rollbacks >= manyRollbacks})
 		} else if r.Rollbacks > rollbacks {
-			found = worse(found, trouble{why: "the job keeps rolling back to its last checkpoint", fatal: r.Rollbacks >= manyRollbacks})
+			found = worse(found, trouble{why: "the job keeps rolling back to its last checkpoint", fatal: r.Rollbacks >= manyRollbacks, unexplained: true})
 		}
 	}
 	return found

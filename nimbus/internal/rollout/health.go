@@ -140,7 +140,8 @@ func (d *driver) idleErrors(ctx context.Context, t *model.Topology, now *stats.T
 	return found, nil
 }
 
-// reportedCause continues the reason for an unexplained death with the last error of a component, because an exception ends a Java worker.
+// reportedCause continues the reason for an unexplained failure with the last error of a component. An exception ends a Java worker,
+// and an operator's error makes a dataflow roll back.
 func (d *driver) reportedCause(ctx context.Context, t *model.Topology) string {
 	faulty, _ := d.Store.Faulty(ctx, t.ID) // The rollback must not wait for an explanation.
 	for _, id := range slices.Sorted(maps.Keys(faulty)) {

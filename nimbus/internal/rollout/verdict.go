@@ -22,7 +22,7 @@ const inputPatience = 15 * time.Second
 type trouble struct {
 	why   string
 	fatal bool
-	// unexplained is true if why ends with the death of a worker of which only the exit code is known.
+	// unexplained is true if why ends with a failure whose cause is not known, such as a death with only an exit code, or a dataflow's rollback.
 	unexplained bool
 }
 
