@@ -101,6 +101,9 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 		stoodBy = max(stoodBy, n.cfg.TaskTimeout)
 	}
 	n.detector.Reset(n.now(), stoodBy)
+	if n.election.ReplacesAnotherLeader() {
+		n.health.ForgetLostSupervisors()
+	}
 	n.model.Load(topologies, supervisors, n.now())
 	n.election.MarkLeading()
 	return nil

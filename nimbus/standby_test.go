@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -146,6 +147,28 @@ func TestAStandbyReplacesALeaderThatIsLostWithItsDisk(t *testing.T) {
 		t.Errorf("the cluster is %v, %v", info, err)
 	}
 	a.unharmedOn(t, b)
+}
+
+func TestANimbusThatLeadsAgainForgetsTheLossesOfItsEarlierTerm(t *testing.T) {
+	t.Parallel()
+	a := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) { c.Detection = time.Second }})
+	idle := a.Supervisor(t, "idle")
+	idle.Cut()
+	if err := a.Client(t).SendSupervisorWorkerHeartbeats(t.Context(), &storm.SupervisorWorkerHeartbeats{SupervisorID: "idle"}); err != nil {
+		t.Fatal(err)
+	}
+	awaitProblems(t, a, monitor.ProblemSupervisorLost, true)
+	idle.Stop()
+	b := addStandby(t, a)
+	depose(t, a)
+	nimbustest.Until(t, "the standby leads", b.Ready)
+	nimbustest.Until(t, "the first Nimbus stands by", func() bool {
+		candidates, err := a.State.Candidates(t.Context())
+		return err == nil && len(candidates) == 2 && a.BlobMetrics().Complete && !a.Ready()
+	})
+	b.StopNimbus()
+	nimbustest.Until(t, "the first Nimbus leads again", a.Ready)
+	awaitProblems(t, a, monitor.ProblemSupervisorLost, false)
 }
 
 func TestAStandbyNamesTheLeaderAndServesOnlyItsReplicas(t *testing.T) {

@@ -233,6 +233,9 @@ func (el *Elector) SessionAge() time.Duration { return time.Since(el.connected) 
 // starting, however new this Nimbus is. Only Deps.TakeOver may call it.
 func (el *Elector) ReplacesLostLeader() bool { return el.lost.Load() == el.followed }
 
+// ReplacesAnotherLeader reports whether another Nimbus has led since this one last did. Only Deps.TakeOver may call it.
+func (el *Elector) ReplacesAnotherLeader() bool { return el.followed.Entry != "" }
+
 // MarkLeading makes this Nimbus answer as the leader. Deps.TakeOver calls it once the model is loaded.
 func (el *Elector) MarkLeading() {
 	el.resigning.Lock()

@@ -154,6 +154,9 @@ func (hm *Monitor) SupervisorLost(id, host string, since time.Time) {
 	hm.lost.LoadOrStore(id, problems.Lost{ID: id, Host: host, Since: since})
 }
 
+// ForgetLostSupervisors drops the losses of an earlier term, because those supervisors may have returned to another leader since.
+func (hm *Monitor) ForgetLostSupervisors() { hm.lost.Clear() }
+
 // findLost lists the lost supervisors that have not sent a heartbeat since. The failure detector ignores supervisors without
 // executors, so those are detected here.
 func (hm *Monitor) findLost(s *clusterInputs, used map[string]map[int64]bool) {
