@@ -19,6 +19,9 @@ var (
 	executorName = regexp.MustCompile(`^org\.apache\.storm\.topology\.(\w+BoltExecutor|CheckpointTupleForwarder)$`)
 )
 
+// IsExecutor reports whether a class is one that Storm's client puts around the user's bolt.
+func IsExecutor(class string) bool { return executorName.MatchString(class) }
+
 // BoltClass returns the class of the user's bolt, or "". wrapped is true if Storm's client has put an executor around it.
 func BoltClass(serialized []byte) (class string, wrapped bool) {
 	classes := SerializedClasses(serialized)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/topology/engine/javaobject"
 )
 
@@ -38,7 +39,7 @@ func ChangedSettings(old, next []byte, kept []string) (changed Settings) {
 		return changed
 	}
 	d := difference{visited: map[*javaobject.Object]bool{}}
-	d.compareFields(nil, before, after)
+	d.compareFields(nil, unwrapped(before), unwrapped(after))
 	slices.Sort(d.paths)
 	for _, path := range slices.Compact(d.paths) {
 		contains := func(field string) bool { return strings.HasPrefix(path, field+".") }
@@ -50,6 +51,19 @@ func ChangedSettings(old, next []byte, kept []string) (changed Settings) {
 		}
 	}
 	return changed
+}
+
+// unwrapped returns the user's bolt within Storm's executors.
+func unwrapped(bolt *javaobject.Object) *javaobject.Object {
+	for range maxSettingDepth {
+		value, _ := bolt.Value(bolt.Class.Name, "bolt")
+		inner, isObject := value.(*javaobject.Object)
+		if !isObject || !fieldstate.IsExecutor(bolt.Class.Name) {
+			break
+		}
+		bolt = inner
+	}
+	return bolt
 }
 
 // difference collects the paths of the values that differ.

@@ -13,17 +13,19 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/fieldfit"
 )
 
-// instances serializes a bolt twice with the same settings, and once with other settings.
-const instances = `import java.io.*; import java.time.Duration; import java.util.*; import java.util.concurrent.TimeUnit;
+// instances serializes a bolt twice with the same settings, and once with other settings and within an executor.
+const instances = `package org.apache.storm.topology;
+import java.io.*; import java.time.Duration; import java.util.*; import java.util.concurrent.TimeUnit;
 class Instances {
 	public static void main(String[] args) throws IOException {
 		for (String name : List.of("first", "same", "other")) {
 			try (var out = new ObjectOutputStream(new FileOutputStream(new File(args[0], name)))) {
-				out.writeObject(new Bolt(name.equals("other") ? 10 : 3));
+				out.writeObject(name.equals("other") ? new BasicBoltExecutor(new Bolt(10)) : new Bolt(3));
 			}
 		}
 	}
 }
+class BasicBoltExecutor implements Serializable { Bolt bolt; BasicBoltExecutor(Bolt b) { bolt = b; } }
 class Slots implements Serializable { int count; Map<String, long[]> byKey = new HashMap<>(); Bolt owner; }
 class Ranking implements Serializable { int size; List<String> items = new ArrayList<>(); }
 class Base implements Serializable { String topic; }
