@@ -8,11 +8,14 @@
 package peer
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -31,6 +34,8 @@ import (
 const (
 	checkpointFile = "checkpoint.json"
 	basePrefix     = "base-"
+	// sumLine is the format of the checksum after the checkpoint.
+	sumLine = "\n%08x"
 	// layout is the version of a ReplicaHost's directory. Version 2 added pieces, and version 3 a checksum after the checkpoint. Older versions
 	// are read as they are.
 	layout = 3
@@ -98,7 +103,38 @@ func (k *ReplicaHost) loadCheckpoint() (from uint64, err error) {
 }
 
 // withSum returns text followed by a line with its CRC-32C.
-func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s\n%08x", text, sum(text)) }
+func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s"+sumLine, text, sum(text)) }
+
+// write writes what withSum returns for the checkpoint's JSON. It encodes one task at a time, because the whole text can take more memory
+// than everything else on the host.
+func (c checkpoint) write(f *os.File) error {
+	tasks := c.Tasks
+	c.Tasks = []savedTask{}
+	frame, err := json.Marshal(c)
+	if err != nil {
+		return err
+	}
+	inList := bytes.IndexByte(frame, '[') + 1 // Only numbers come before the list of tasks.
+	checksum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
+	out := bufio.NewWriter(io.MultiWriter(f, checksum)) // Flush reports the errors of its writes.
+	_, _ = out.Write(frame[:inList])
+	for i, task := range tasks {
+		text, err := json.Marshal(task)
+		if err != nil {
+			return err
+		}
+		if i > 0 {
+			_ = out.WriteByte(',')
+		}
+		_, _ = out.Write(text)
+	}
+	_, _ = out.Write(frame[inList:])
+	if err := out.Flush(); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(f, sumLine, checksum.Sum32())
+	return err
+}
 
 // saveCheckpoint writes the checkpoint, and truncates the journal to the parts that are still needed.
 func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
@@ -114,17 +150,14 @@ func (k *ReplicaHost) saveCheckpoint(ctx context.Context) error {
 		c.Tasks = append(c.Tasks, saved)
 	}
 	k.mu.Unlock()
-	// Encoding happens outside mu, because there may be 100,000 parts and commits need the lock. That is safe because tails and pieces are
-	// never changed in place.
-	data, err := json.Marshal(c)
-	if err == nil { // Sync the journal first, so that the checkpoint refers to no entry that a power loss could take away.
-		err = k.journal.Sync(ctx, c.From)
-	}
-	if err != nil {
+	// Sync the journal first, so that the checkpoint refers to no entry that a power loss could take away.
+	if err := k.journal.Sync(ctx, c.From); err != nil {
 		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
+	// Encoding happens outside mu, because there may be 100,000 parts and commits need the lock. That is safe because tails and pieces are
+	// never changed in place.
 	path := filepath.Join(k.dir, checkpointFile)
-	if err := atomicfile.Write(path, path+".new", 0o600, withSum(data)); err != nil {
+	if err := atomicfile.Replace(path, path+".new", 0o600, c.write); err != nil {
 		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
 	k.mu.Lock()

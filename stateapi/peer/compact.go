@@ -118,29 +118,28 @@ func (k *ReplicaHost) isIdle() bool { return time.Since(k.lastRequest) > idlePau
 
 // mergeDue merges all tails that are too long, and a few tails if the host has too many parts. It returns false if a merge has failed.
 func (k *ReplicaHost) mergeDue(ctx context.Context, arenaDir string) bool {
-	crowded := 0
 	for ctx.Err() == nil {
 		w, ok := k.nextMerge()
-		if !ok && crowded < maxCrowdedMerges {
-			crowded++
-			w, ok = k.nextCrowded()
-		}
 		if !ok {
-			break
+			return k.mergeCrowded(ctx, arenaDir)
 		}
-		err := k.signalIfFull(k.merge(ctx, w, arenaDir))
-		if err == nil {
-			continue
+		if !k.mergeOrReport(ctx, w, arenaDir) {
+			return false
 		}
-		if ctx.Err() == nil {
-			k.log.Error("cannot compact a replica", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
-		}
-		if errors.Is(err, stateapi.ErrCorrupt) {
-			k.markIncomplete(w)
-		}
-		return false
 	}
 	return true
+}
+
+// mergeOrReport merges a replica, and returns false if that has failed.
+func (k *ReplicaHost) mergeOrReport(ctx context.Context, w shardView, arenaDir string) bool {
+	err := k.signalIfFull(k.merge(ctx, w, arenaDir))
+	if err != nil && ctx.Err() == nil {
+		k.log.Error("cannot compact a replica", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
+	}
+	if errors.Is(err, stateapi.ErrCorrupt) {
+		k.markIncomplete(w)
+	}
+	return err == nil
 }
 
 // shardView is a replica's metadata as it was at one moment, for use outside mu.
@@ -284,7 +283,7 @@ func (k *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string,
 		return "", 0, err
 	}
 	name = filepath.Base(f.Name())
-	out := bufio.NewWriterSize(f, chunk)
+	out := bufio.NewWriter(f)
 	var image table.Image
 	var synced int64
 	for there, hash := false, uint64(0); err == nil; hash = image.Next {
@@ -315,8 +314,9 @@ func (k *ReplicaHost) writeBase(t *table.Table, wait func() error) (name string,
 // writeImage writes an image in the format of base files and frames, a u64 length and the bytes, and returns how many bytes it wrote. An
 // error is reported by w's Flush.
 func writeImage(w *bufio.Writer, image []byte) int64 {
-	n, _ := w.Write(appendImage(nil, image))
-	return int64(n)
+	length, _ := w.Write(binary.LittleEndian.AppendUint64(nil, uint64(len(image))))
+	n, _ := w.Write(image)
+	return int64(length + n)
 }
 
 func appendImage(dst, image []byte) []byte {

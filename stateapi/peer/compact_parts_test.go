@@ -40,7 +40,7 @@ func openManyShards(t *testing.T, s *site) *bolt {
 
 // expectBoundedParts makes three times as many parts as m1 may have, and then recovers the state there.
 func (b *bolt) expectBoundedParts(s *site) {
-	const allowed = 10_000 // It is minHostParts, and the parts that the small bases justify.
+	const allowed = 5_000 // It is a little more than minHostParts.
 	txid := 0
 	commit := func(keys int) {
 		txid++

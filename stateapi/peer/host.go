@@ -59,6 +59,8 @@ type ReplicaHost struct {
 	lookUps atomic.Uint64 // counts look-ups of keys; transfers to a load are paced while the count rises
 	fetches atomic.Int32  // the transfers to recoveries in progress; merges pause while there are any
 
+	requests atomic.Int64 // the requests of peers since the last scan for crowded tails
+
 	fault atomic.Pointer[writeFault] // the current series of failed writes to the journal, or nil
 
 	activating sync.Mutex   // held while an import's replicas are renamed or deleted; taken before filesMu
@@ -318,6 +320,7 @@ func (k *ReplicaHost) applyUnsynced(h head, body []byte, also func()) ([]item, u
 	if t := k.tasks[h.Task.Name]; t != nil && !h.isOwn() {
 		t.lastRequest = time.Now()
 		k.lastRequest = t.lastRequest
+		k.requests.Add(1)
 	}
 	if err == nil && also != nil {
 		also()
