@@ -144,6 +144,12 @@ func (n *Network) Unplug(name string) (plug func()) {
 	return func() { run(n.t, "ip", "-n", n.space(name), "link", "set", "eth0", "up") }
 }
 
+// DropOrphans makes a machine give up within a second on data that ended processes have left in their sockets. Otherwise its kernel would
+// deliver that data when it is plugged in again, which a machine that has lost its power cannot do.
+func (n *Network) DropOrphans(name string) {
+	run(n.t, "ip", "netns", "exec", n.space(name), "sysctl", "-qw", "net.ipv4.tcp_orphan_retries=1")
+}
+
 // Renumber gives a machine another address, and returns it. Nothing answers at the former one.
 func (n *Network) Renumber(name string) string {
 	n.renumbered++

@@ -118,6 +118,7 @@ func (s *soak) loseMachine(*running) func() {
 	s.crashed = time.Now()
 	machine := s.anyMortalMachine()
 	plug := s.network.Unplug(machine)
+	s.network.DropOrphans(machine)
 	testbed.Must(s.t, s.home.Kill(machine))
 	workers, err := s.home.Workers()
 	testbed.Must(s.t, err)
