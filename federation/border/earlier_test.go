@@ -159,9 +159,11 @@ func FuzzEarlierBatches(f *testing.F) {
 	f.Add(good.appendToBatch(nil))
 	f.Add((&wireTuple{task: 5, source: 4, stream: 2, values: nil}).appendToBatch(nil))
 	f.Add([]byte{3, 4, 2, 0xff, 0xff, 0xff, 0xff, 0x7f})
+	f.Add(withStamp(1, good.appendToBatch(nil)))
 	f.Fuzz(func(t *testing.T, batch []byte) {
 		b := New(Config{Site: "eu", Span: widened("second", "bolt", "tally")}, zap.NewNop())
 		fitting, _, _ := b.earlier[0].translateBatch(batch)
+		_, fitting = cutStamp(fitting)
 		for len(fitting) > 0 {
 			var c wireTuple
 			var err error
