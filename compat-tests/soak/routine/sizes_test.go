@@ -34,8 +34,13 @@ var (
 	// The default heap is 768 MiB.
 	jvmMemory = kind{name: "memory", bound: 1 << 30}
 	openFiles = kind{name: "open files", bound: 400, isCount: true}
-	// A local directory has up to five builds of a topology, with their libraries.
-	localDisk  = kind{name: "disk", bound: 512 << 20}
+	// Nimbus stores each blob twice. It deletes a build that it no longer needs once it has run for five minutes, which the soak's restarts
+	// rarely allow. One turn of each application leaves about half of this bound.
+	nimbusBlobs = kind{name: "blobs", bound: 2 << 30}
+	// As in Storm, a supervisor keeps unused blobs until its cache has this size.
+	blobCache = kind{name: "blob cache", bound: 10 << 30}
+	// The rest of a local directory is mostly a supervisor's two journals, or the uploads of the last hour on Nimbus.
+	localDisk  = kind{name: "disk", bound: 768 << 20}
 	logDisk    = kind{name: "logs", bound: 256 << 20}
 	checkpoint = kind{name: "checkpoint", bound: 1 << 20}
 )
@@ -69,10 +74,8 @@ func sizesOf(site *gustcluster.Site, siteName string) ([]size, error) {
 		if err != nil {
 			return nil, errors.Join(err, daemon.Ended())
 		}
-		local := site.LocalDir(daemon.Name)
-		all = append(all, held...)
-		all = append(all, size{localDisk, owner, bytesBelow(local, "")}, size{logDisk, owner, bytesBelow(site.LogDir(daemon.Name), "")})
-		all = append(all, size{checkpoint, owner, bytesBelow(local, "checkpoint.json")})
+		all = slices.Concat(all, held, sizesOfLocalDir(site.LocalDir(daemon.Name), owner))
+		all = append(all, size{logDisk, owner, bytesBelow(site.LogDir(daemon.Name), "")})
 	}
 	workers, err := site.Workers()
 	for _, w := range workers {
@@ -87,6 +90,17 @@ func sizesOf(site *gustcluster.Site, siteName string) ([]size, error) {
 		all = append(all, held...)
 	}
 	return all, err
+}
+
+func sizesOfLocalDir(dir, owner string) []size {
+	blobs := bytesBelow(filepath.Join(dir, "blobs"), "") + bytesBelow(filepath.Join(dir, "blobs.spare"), "")
+	cache := bytesBelow(filepath.Join(dir, "supervisor", "usercache"), "")
+	return []size{
+		{nimbusBlobs, owner, blobs},
+		{blobCache, owner, cache},
+		{localDisk, owner, bytesBelow(dir, "") - blobs - cache},
+		{checkpoint, owner, bytesBelow(dir, "checkpoint.json")},
+	}
 }
 
 func sizesOfProcess(pid int, memory kind, owner string) ([]size, error) {
