@@ -25,6 +25,9 @@ func (p *port) failedOnPort(w *running) bool {
 		return false
 	}
 	taken := p.isTaken()
+	if taken && !p.board.isTaken(p.number) {
+		p.log.Warn("another program has the port, so it is no longer offered")
+	}
 	p.board.setTaken(p.number, taken)
 	return taken
 }

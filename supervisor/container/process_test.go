@@ -23,6 +23,7 @@ func TestParseStatus(t *testing.T) {
 		"Plain":    {"7 (java) S 3 7 5 0" + tail, status{identity{7, 4242}, 3, 5, false}},
 		"Brackets": {"7 (a) R 1 2 (x) ) S 3 7 5 0" + tail, status{identity{7, 4242}, 3, 5, false}},
 		"Zombie":   {"7 (java) Z 3 7 5 0" + tail, status{identity{7, 4242}, 3, 5, true}},
+		"Ending":   {"7 (java) Z 3 7 5 0" + strings.Repeat(" 0", 12) + " 40 0 4242 0 0", status{identity{7, 4242}, 3, 5, false}},
 	} {
 		if got, err := parseStatus(7, []byte(c.text)); err != nil || got != c.want {
 			t.Errorf("%s: %+v, %v", name, got, err)
