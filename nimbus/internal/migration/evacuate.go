@@ -18,7 +18,7 @@ import (
 func (mg *Migrator) Targets() map[string][]int64 {
 	open, now := map[string][]int64{}, mg.Now()
 	for node, info := range mg.Model.Supervisors() {
-		excluded := mg.Model.IsBlacklisted(node) || mg.Model.IsDrained(node) || mg.Model.StateRoom(node, now).DiskFull
+		excluded := mg.Model.IsDrained(node) || mg.Model.StateRoom(node, now).DiskFull
 		if mg.Detector.AcceptsWork(node, now) && !excluded {
 			open[node] = info.Meta
 		}
@@ -81,8 +81,8 @@ func (p planner) planRest(t *model.Topology, first plan, open map[string][]int64
 	return p.planWithRoom(t, next, open)
 }
 
-// planWorker plans the first migration of a worker. It prefers machines that are not slow or sick. The worker takes a free slot, so that the
-// topology keeps its shape, but the tasks of a dataflow join its other workers if there is none.
+// planWorker plans the first migration of a worker. It prefers machines that are not slow, sick or blacklisted. The worker takes a free slot,
+// so that the topology keeps its shape, but the tasks of a dataflow join its other workers if there is none.
 func (p planner) planWorker(t *model.Topology, from model.Slot, open map[string][]int64) (m plan, err error) {
 	executors := slices.SortedFunc(slices.Values(model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment))[from]), model.CompareExecutors)
 	if len(executors) == 0 {

@@ -45,9 +45,9 @@ func (mg *Migrator) IsSlow(node string) bool {
 	return slow != nil && !(*slow)[node].IsZero()
 }
 
-// isLastChoice reports whether a supervisor is slow or sick. A sick one may be refused as the target of keyed state.
+// isLastChoice reports whether a supervisor is slow, sick or blacklisted. A sick one may be refused as the target of keyed state.
 func (mg *Migrator) isLastChoice(node string) bool {
-	return mg.IsSlow(node) || mg.Model.Restrictions()[node] != 0
+	return mg.IsSlow(node) || mg.Model.Restrictions()[node] != 0 || mg.Model.IsBlacklisted(node)
 }
 
 // migrateStraggler migrates the first executor that is on a slow machine and has somewhere to go. It reports whether it made an
