@@ -119,6 +119,7 @@ func (s *soak) try(op operation, target *running, all ...*running) {
 func (s *soak) settle(all []*running) {
 	for _, app := range all {
 		if err := app.settle(); err != nil {
+			s.measure()
 			s.t.Fatalf("%s: %v\n%s", app.name(), err, s.explain())
 		}
 	}
