@@ -61,7 +61,8 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 				s.Floor = s.Floor.With(p.Level)
 			}
 			v = replica.Taken
-			s.Base, s.BaseBytes = h.Base, it.Bytes
+			s.Base = h.Base
+			s.BaseBytes = it.Bytes
 			s.Tail = append([]part(nil), s.Tail[it.Parts:]...) // A copy frees the memory of the merged parts.
 		}
 	case kindCarry:
