@@ -18,7 +18,7 @@ const standbyJVMLimit = time.Minute
 
 // measureStandbyJVM kills workers that have a twin; when no twin shows up, it says so instead.
 func measureStandbyJVM(ctx context.Context, r *Run) error {
-	c, err := r.Site.NewCluster(rig.Gust, "workers-twin", rig.Shape{Slots: 2, Conf: []string{"gust.worker.twin.enabled: true"}})
+	c, err := r.Site.NewCluster(rig.Gust, "workers-twin", rig.Shape{Slots: 2, FastPath: true, Conf: []string{"gust.worker.twin.enabled: true"}})
 	if err != nil {
 		return err
 	}

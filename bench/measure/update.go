@@ -67,7 +67,7 @@ func updates() Group {
 
 // updateShape has a second supervisor for the replicas. The health check is short, because it does not affect the pause.
 func updateShape() rig.Shape {
-	return rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: []string{"gust.update.healthy.secs: 1"}}
+	return rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, FastPath: true, Conf: []string{"gust.update.healthy.secs: 1"}}
 }
 
 // ackGap waits until the JAR's spouts have acks from steadyFor after a moment. It returns the longest time without one since from, and

@@ -74,7 +74,7 @@ func measureWorkers(ctx context.Context, r *Run) error {
 		if r.skips(kind) {
 			continue
 		}
-		c, err := r.Site.NewCluster(kind, "workers-"+string(kind), rig.Shape{Slots: 2})
+		c, err := r.Site.NewCluster(kind, "workers-"+string(kind), rig.Shape{Slots: 2, FastPath: true})
 		if err != nil {
 			return err
 		}
