@@ -76,7 +76,7 @@ public final class Catalogue {
         Duration brief = new Duration(500, TimeUnit.MILLISECONDS);
         builder.setBolt("count-tumbling", new Windows.Sizes().withTumblingWindow(Count.of(400))).globalGrouping(ROWS, StepSpout.HELD);
         builder.setBolt("count-sliding", new Windows.Sizes().withWindow(Count.of(600), Count.of(100))).globalGrouping(ROWS, StepSpout.HELD);
-        builder.setBolt("clock-tumbling", new Windows.NewRows().withTumblingWindow(brief)).globalGrouping(ROWS, StepSpout.HELD);
+        builder.setBolt("clock-tumbling", new Windows.AllRows().withTumblingWindow(brief)).globalGrouping(ROWS, StepSpout.HELD);
         builder.setBolt("clock-sliding", new Windows.NewRows().withWindow(TWO_SECONDS, brief)).globalGrouping(ROWS, StepSpout.HELD);
         builder.setBolt("event-tumbling", byEventTime(new Windows.Contents().withTumblingWindow(TWO_SECONDS))).globalGrouping(ROWS, StepSpout.LEFT);
         builder.setBolt("event-sliding", byEventTime(new Windows.Contents().withWindow(Duration.seconds(4), TWO_SECONDS)))
