@@ -54,7 +54,7 @@ func (p *Peers) askPrimary(ctx context.Context, w replica.SetRecord) (replica.Ag
 		key:   p.Key,
 		tls:   p.TLS,
 		addr:  func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, primary) },
-		hello: head{Kind: kindHello, From: p.Self + "/" + kindConfirm + replica.Peer("/"+w.Def.Key()), Generation: time.Now().UnixNano()},
+		hello: head{Kind: kindHello, From: p.Self + "/" + kindConfirm + replica.Peer("/"+w.Def.Key()), To: primary, Generation: time.Now().UnixNano()},
 	}
 	defer l.close()
 	answer, err := l.call(ctx, head{Kind: kindConfirm, Task: w.Def, Stamp: w.Config.Stamp()})

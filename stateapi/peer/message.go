@@ -28,7 +28,7 @@ const (
 
 // The kinds of requests.
 const (
-	kindHello   = "hello"   // the first frame, which names the dialer and the generation of its connections
+	kindHello   = "hello"   // the first frame, which names both ends and the generation of the connection
 	kindSync    = "sync"    // bring replicas in sync without sending keys
 	kindAppend  = "append"  // append a change; the body has the shards' parts of its batch, in order
 	kindBacklog = "backlog" // append several changes to one shard; the host journals each as a kindAppend
@@ -80,6 +80,7 @@ type head struct {
 	Age   replica.Age   `json:"age,omitzero"`   // in the answer to kindConfirm: the confirmed age, or zero
 
 	From       replica.Peer `json:"from,omitempty"`       // in kindHello: the supervisor that has dialed
+	To         replica.Peer `json:"to,omitempty"`         // in kindHello: the supervisor that it expects; releases up to 0.6.0 name none
 	Generation int64        `json:"generation,omitempty"` // in kindHello: a higher value ends the dialer's older connections
 
 	Migration migrationHead `json:"fed,omitzero"` // in kindFollow, kindTail and their answers: the fields of a migration

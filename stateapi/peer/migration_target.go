@@ -99,7 +99,7 @@ func (t *task) ownLink(to replica.Peer) *link {
 		tls:     p.TLS,
 		addr:    func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, to) },
 		buffers: &p.buffers,
-		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), Generation: time.Now().UnixNano()},
+		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), To: to, Generation: time.Now().UnixNano()},
 	}
 }
 

@@ -50,7 +50,7 @@ func (r *remote) links() (control, bulk *link) {
 	defer r.mu.Unlock()
 	if r.control == nil {
 		r.newest = max(r.newest+1, time.Now().UnixNano())
-		hello := head{Kind: kindHello, From: r.self, Generation: r.newest}
+		hello := head{Kind: kindHello, From: r.self, To: r.peer, Generation: r.newest}
 		addr := func(ctx context.Context) (string, error) { return r.addr(ctx, r.peer) }
 		r.control = &link{key: r.key, tls: r.tls, addr: addr, hello: hello}
 		r.bulk = &link{key: r.key, tls: r.tls, addr: addr, hello: hello, buffers: r.buffers, contact: &r.contact}

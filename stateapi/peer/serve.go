@@ -92,8 +92,8 @@ type incoming struct {
 func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 	in := bufio.NewReaderSize(c, 64<<10)
 	hello, _, err := ReadFrame[head](in, nil)
-	if err == nil && hello.Kind != kindHello {
-		err = fmt.Errorf("a peer begins with %q", hello.Kind)
+	if err == nil {
+		err = k.checkHello(hello)
 	}
 	if err := errors.Join(err, c.SetDeadline(time.Time{})); err != nil {
 		return err
@@ -134,6 +134,21 @@ func (k *ReplicaHost) serveConn(ctx context.Context, c net.Conn) error {
 		})
 	}
 	return ctx.Err()
+}
+
+// checkHello refuses a connection that is meant for another supervisor. A wiped machine returns with a new id, while its former id is still
+// registered at the same address. Replicas that it accepted under that id would count in their records, but no recovery would find them.
+func (k *ReplicaHost) checkHello(hello head) error {
+	if hello.Kind != kindHello {
+		return fmt.Errorf("a peer begins with %q", hello.Kind)
+	}
+	if hello.To == "" || k.local == nil {
+		return nil
+	}
+	if hello.To != k.local.Self {
+		return fmt.Errorf("the peer expects supervisor %.100q, which no longer has this address", hello.To)
+	}
+	return nil
 }
 
 // session is an open connection of a peer. The host tracks it, so that it can end the connection's requests before it serves a newer
