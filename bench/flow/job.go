@@ -35,6 +35,9 @@ type Job struct {
 	Each, Keys int64
 	// Pace is the number of events of each source in a millisecond of the clock. With 0 the sources run at full speed.
 	Pace int64
+	// Punctual wakes a paced source at the start of each millisecond, as parkNanos wakes Flink's source. Otherwise Go's timers wake it,
+	// which are up to a millisecond late in an idle process.
+	Punctual bool
 	// Window is 10 s if it is 0.
 	Window time.Duration
 }

@@ -6,6 +6,7 @@ package flow
 
 import (
 	"context"
+	"io"
 	"os"
 	"strconv"
 	"time"
@@ -41,6 +42,7 @@ type reader struct {
 	split  int
 	origin time.Time
 	next   int64
+	timer  io.Closer // of a punctual source
 }
 
 func (r *reader) Assign(split dataflow.Split, position []byte) (_ dataflow.SplitReader[ads.Event], err error) {
@@ -58,13 +60,20 @@ func (r *reader) Read(out *dataflow.Output[ads.Event]) (err error) {
 			out.RetryAfter(20 * time.Millisecond)
 			return err
 		}
+		if r.job.Punctual {
+			if r.timer, err = everyMillisecond(r.origin, r.task.Wake); err != nil {
+				return err
+			}
+		}
 	}
 	end := r.job.Each
 	if pace := r.job.Pace; pace > 0 || r.next == 0 {
 		// The events of a millisecond are due when it begins.
 		elapsed, due := time.Since(r.origin), time.Duration(r.next/r.workload.PerMilli)*time.Millisecond
 		if elapsed < due {
-			out.RetryAfter(due - elapsed)
+			if r.timer == nil {
+				out.RetryAfter(due - elapsed)
+			}
 			return nil
 		}
 		if pace > 0 {
@@ -82,4 +91,9 @@ func (r *reader) Read(out *dataflow.Output[ads.Event]) (err error) {
 
 func (r *reader) Position() ([]byte, error) { return strconv.AppendInt(nil, r.next, 10), nil }
 
-func (r *reader) Close() error { return nil }
+func (r *reader) Close() error {
+	if r.timer == nil {
+		return nil
+	}
+	return r.timer.Close()
+}

@@ -21,6 +21,8 @@ const (
 	flowDelay    = "flow-delay"
 	flowDelay99  = "flow-delay-p99"
 	flowReplicas = "flow-replicas"
+	// byLocalFlink ends the series of Flink in one task manager, where no record crosses a connection.
+	byLocalFlink = byFlink + " in one task manager"
 
 	// delayPace is the events of each of two sources in a millisecond. It is a multiple of the batch of Flink's source.
 	delayPace    = 512
@@ -34,27 +36,42 @@ func flowDelayRows() []report.Row {
 	row := func(id, title string) report.Row {
 		return report.Row{ID: id, Title: title, Gust: id + byGust, Stock: id + byFlink, Beside: "Flink", Unit: report.Seconds, Factor: 1, Target: "below Flink's"}
 	}
+	local := func(id, title string) report.Row {
+		return report.Row{ID: id + "-local", Title: title, Gust: id + byGust, Stock: id + byLocalFlink, Beside: "Flink", Unit: report.Seconds}
+	}
 	return []report.Row{
-		row(flowDelay, "from a window's last event to its result, at a million events a second, median"),
+		row(flowDelay, "from a window's last event to its result, at a million events a second on two workers, median"),
 		row(flowDelay99, "the same, 99th percentile"),
+		local(flowDelay, "that median against Flink in one task manager"),
+		local(flowDelay99, "the same, 99th percentile"),
 		timeLimit(flowReplicas, "longest gap in the results of a dataflow with two replicas when a machine is lost", "one replica", 0.5),
 	}
 }
 
 func pacedYSB(workers, replicas int) flow.Job {
-	return flow.Job{Workers: workers, Replicas: replicas, Sources: 2, Each: math.MaxInt64, Keys: ysb().keys, Pace: delayPace, Window: delayWindow}
+	return flow.Job{Workers: workers, Replicas: replicas, Sources: 2, Each: math.MaxInt64, Keys: ysb().keys, Pace: delayPace, Punctual: true, Window: delayWindow}
 }
 
 func (f *flows) delays(ctx context.Context) error {
-	if f.needs(flowDelay+byGust) || f.needs(flowDelay99+byGust) {
+	if f.needsDelays(byGust) {
 		if err := f.onCluster(ctx, pacedYSB(2, 1), nil, f.ownDelays); err != nil {
 			return err
 		}
 	}
-	if f.needs(flowDelay+byFlink) || f.needs(flowDelay99+byFlink) {
-		return f.inJVM(ctx, "FlinkDelay", []string{"-Xms4g", "-Xmx4g"}, f.flinkDelays)
+	for i, engine := range []string{byLocalFlink, byFlink} {
+		if !f.needsDelays(engine) {
+			continue
+		}
+		measure := func(job rig.Job) error { return f.flinkDelays(job, engine, i+1) }
+		if err := f.inJVM(ctx, "FlinkDelay", []string{"-Xms4g", "-Xmx4g"}, measure); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+func (f *flows) needsDelays(engine string) bool {
+	return f.needs(flowDelay+engine) || f.needs(flowDelay99+engine)
 }
 
 func (f *flows) addDelays(engine string, median, p99 time.Duration) {
@@ -85,13 +102,13 @@ func (f *flows) ownDelays(ctx context.Context, j *running) error {
 }
 
 // flinkDelays tries the two shortest buffer timeouts after a warm-up, and gives Flink the better result for each figure.
-func (f *flows) flinkDelays(job rig.Job) error {
+func (f *flows) flinkDelays(job rig.Job, engine string, taskManagers int) error {
 	var medians, p99s []time.Duration
-	if _, err := job(f.WarmUp.Milliseconds(), 0, delayPace, 1); err != nil {
+	if _, err := job(f.WarmUp.Milliseconds(), 0, delayPace, 1, taskManagers); err != nil {
 		return err
 	}
 	for _, timeoutMillis := range []int{0, 1} {
-		o, err := job(delaySampled.Milliseconds(), settling.Milliseconds(), delayPace, timeoutMillis)
+		o, err := job(delaySampled.Milliseconds(), settling.Milliseconds(), delayPace, timeoutMillis, taskManagers)
 		if err != nil {
 			return err
 		}
@@ -103,7 +120,7 @@ func (f *flows) flinkDelays(job rig.Job) error {
 		medians = append(medians, median)
 		p99s = append(p99s, p99)
 	}
-	f.addDelays(byFlink, slices.Min(medians), slices.Min(p99s))
+	f.addDelays(engine, slices.Min(medians), slices.Min(p99s))
 	return nil
 }
 

@@ -16,7 +16,7 @@ import org.apache.flink.types.LongValue;
 /**
  * Runs the job of examples/ysb at the pace of the clock, in windows of 100 ms, and prints the median and the 99th percentile of its results'
  * delay. The source emits a watermark as soon as a window has ended, so no watermark interval applies. The arguments are the measured
- * milliseconds, the milliseconds before them, each source's events in a millisecond, and the buffer timeout.
+ * milliseconds, the milliseconds before them, each source's events in a millisecond, the buffer timeout, and the number of task managers.
  */
 public final class FlinkDelay {
     private static final long WINDOW_MILLIS = 100;
@@ -37,7 +37,7 @@ public final class FlinkDelay {
         long events = (to + WINDOW_MILLIS) * pace * Jobs.PARALLELISM;
         ORIGIN.set(0);
         DELAYS.clear();
-        StreamExecutionEnvironment env = Jobs.environment();
+        StreamExecutionEnvironment env = Jobs.environment(Integer.parseInt(args[4]));
         env.setBufferTimeout(Long.parseLong(args[3]));
         Generated<Ads.Event> source = new Generated<>(split -> paced(split, pace), events);
         FlinkYsb.keysOf(env.fromSource(source, WatermarkStrategy.noWatermarks(), "events", Types.POJO(Ads.Event.class)), Ads.MAX_CAMPAIGNS)

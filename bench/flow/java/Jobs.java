@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.apache.flink.api.common.functions.AggregateFunction;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.configuration.TaskManagerOptions;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /** Has what all Flink jobs share. The system property "dir" names the directory for their files. */
@@ -40,6 +41,11 @@ final class Jobs {
 
     /** Returns a local environment with object reuse, heap state and a checkpoint every second. It refuses types that need Kryo. */
     static StreamExecutionEnvironment environment() {
+        return environment(1);
+    }
+
+    /** Returns such an environment whose slots are divided among task managers. Two task managers exchange their records through TCP. */
+    static StreamExecutionEnvironment environment(int taskManagers) {
         Stopwatch.reset();
         Tally.reset();
         Configuration settings = Configuration.fromMap(Map.of(
@@ -52,6 +58,8 @@ final class Jobs {
             "rest.bind-address", "127.0.0.1",
             "jobmanager.bind-host", "127.0.0.1",
             "taskmanager.bind-host", "127.0.0.1"));
+        settings.set(TaskManagerOptions.MINI_CLUSTER_NUM_TASK_MANAGERS, taskManagers);
+        settings.set(TaskManagerOptions.NUM_TASK_SLOTS, PARALLELISM / taskManagers);
         return StreamExecutionEnvironment.createLocalEnvironment(PARALLELISM, settings);
     }
 
