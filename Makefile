@@ -125,8 +125,8 @@ topologies: setup ## build the JAR of test and demo topologies
 multilang-children: setup ## install what tests drive as children: storm.py, storm.js, pystorm, streamparse
 	@scripts/multilang-children build/multilang
 
-jres: setup ## lay out Java 11, 21 and 25 runtimes for tests, since the system has none
-	@for release in 11 21 25; do scripts/jre $$release build/jre-$$release || exit; done
+jres: setup ## install Java 11, 17 and 21, for the tests of older clusters
+	@for release in 11 17 21; do scripts/jdk $$release build/jdk-$$release || exit; done
 
 ui-modules: setup ## install what builds and tests the web page
 	@cd ui/web && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci; }

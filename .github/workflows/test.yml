@@ -33,9 +33,9 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    # The generated code is that of Debian 12's Thrift compiler and JDK. The tests mount file systems and create namespaces.
+    # The generated code is that of Debian 12's Thrift compiler. The tests mount file systems and create namespaces.
     container: &debian
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --shm-size=4g --volume /dev:/dev --volume /tmp
     steps:
       - &clone
@@ -45,9 +45,13 @@ jobs:
       - &trust
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - &micromamba
-        uses: mamba-org/setup-micromamba@v2 # installs Helm, Kubernetes and the S3 server
+        uses: mamba-org/setup-micromamba@v2 # installs Helm, Kubernetes, the S3 server and older JDKs
         with:
           init-shell: none
+      - &languages
+        run: | # Debian 12's releases are too old.
+          micromamba create --yes --prefix /opt/languages --channel conda-forge openjdk=25 maven "python=$(cat .python-version)" nodejs=26 gcc=16
+          echo /opt/languages/bin >>"$GITHUB_PATH"
       # build/ is not cached, because its records would skip tests.
       - &restore
         uses: actions/cache/restore@v4
@@ -81,6 +85,7 @@ jobs:
       - *clone
       - *trust
       - *micromamba
+      - *languages
       - *restore
       - run: make test-rest AREA=${{ matrix.area }}
       # One cache serves all jobs, so that it fits into a repository's quota. The area checks fills it, because the linter compiles everything.
@@ -109,6 +114,7 @@ jobs:
       - *clone
       - *trust
       - *micromamba
+      - *languages
       - *restore
       - run: make test-all AREA=${{ matrix.area }}
       - if: failure()

@@ -42,7 +42,7 @@ func NewClock(ctx context.Context, dir string) (*Clock, error) {
 	if err := os.WriteFile(source, []byte(javaClock), 0o600); err != nil {
 		return nil, fmt.Errorf("build a clock: %w", err)
 	}
-	if _, err := output(ctx, "", "cc", "-O2", "-shared", "-fPIC", "-o", c.library, source, "-ldl"); err != nil {
+	if _, err := output(ctx, "", "cc", "-std=gnu23", "-O2", "-shared", "-fPIC", "-o", c.library, source, "-ldl"); err != nil {
 		return nil, err
 	}
 	overlay, err := overlayTime(ctx, dir)
@@ -70,7 +70,7 @@ func overlayTime(ctx context.Context, dir string) (string, error) {
 	}
 	const read = "\nfunc Now() Time {\n\tsec, nsec, mono := runtimeNow()\n"
 	if strings.Count(string(text), read) != 1 {
-		return "", errors.New("build a clock: time.Now of this Go begins in another way than that of Go 1.26")
+		return "", errors.New("build a clock: time.Now of this Go begins in another way than that of Go 1.27")
 	}
 	replace := map[string]string{}
 	for name, text := range map[string]string{

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
@@ -58,6 +59,15 @@ func NeedJava(tb testing.TB) {
 	tb.Helper()
 	NeedProgram(tb, "java", "make setup")
 	NeedProgram(tb, "javac", "make setup")
+}
+
+// UseJava17 makes Java 17 the JDK of all processes that the test starts. Storm 2.8.3 cannot log in on Java 24 or later.
+func UseJava17(tb testing.TB) {
+	tb.Helper()
+	home, err := filepath.EvalSymlinks(NeedPart(tb, "build/jdk-17", "make jres"))
+	Must(tb, err)
+	tb.Setenv("JAVA_HOME", home)
+	tb.Setenv("PATH", filepath.Join(home, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 }
 
 // Need returns the path of a downloaded part. find is [Home], [Stock], or another function that calls [Find].

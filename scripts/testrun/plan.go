@@ -69,7 +69,7 @@ func scriptJobs(t tier) []job {
 	}
 	return slices.Concat(checks, []job{
 		script("Java library", "scripts/java-test", java),
-		script("Java library on Java 25", "scripts/java-test --java-25", java, inputMatch+"^scripts/jdk-25"),
+		script("Java library on Java 17", "scripts/java-test --java-17", java, inputMatch+"^scripts/jdk$"),
 		pythonUnit,
 		script("Python package, live", "scripts/python-test -m live", python, allCode),
 		script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^java/"),

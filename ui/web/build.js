@@ -12,7 +12,6 @@ process.chdir(fileURLToPath(new URL(".", import.meta.url)));
 const { output } = await build({
   base: "./", // a proxy may put the page under any path
   logLevel: "warn",
-  esbuild: { legalComments: "eof" },
   build: {
     write: false,
     target: "es2022",

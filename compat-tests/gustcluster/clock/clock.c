@@ -16,10 +16,10 @@
 static const volatile int64_t *shift;
 static int (*real)(clockid_t, struct timespec *);
 
-__attribute__((constructor)) static void open_clock(void) {
+[[gnu::constructor]] static void open_clock() {
   const char *path = getenv("GUST_TEST_CLOCK");
   int file = open(path ? path : "", O_RDONLY | O_CLOEXEC);
-  void *page = mmap(NULL, sizeof *shift, PROT_READ, MAP_SHARED, file, 0);
+  void *page = mmap(nullptr, sizeof *shift, PROT_READ, MAP_SHARED, file, 0);
   if (page == MAP_FAILED) abort();
   close(file);
   real = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
@@ -33,9 +33,8 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
   return failed;
 }
 
-int gettimeofday(struct timeval *restrict now, void *restrict zone) {
+int gettimeofday(struct timeval *restrict now, [[maybe_unused]] void *restrict zone) {
   struct timespec at;
-  (void)zone;
   if (clock_gettime(CLOCK_REALTIME, &at)) return -1;
   now->tv_sec = at.tv_sec;
   now->tv_usec = at.tv_nsec / 1000;

@@ -17,14 +17,14 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// supported are the JDKs that workers run with, by feature release; the first one must be on this machine.
+// supported are the JDKs that workers run with, by feature release.
 var supported = []string{"17", "21", "25"}
 
 // jdks finds the JDKs of this machine: folder by feature release.
 func jdks(t *testing.T) map[string]string {
 	t.Helper()
-	for _, feature := range []string{"21", "25"} {
-		testbed.NeedPart(t, "build/jre-"+feature, "make jres")
+	for _, feature := range []string{"17", "21"} {
+		testbed.NeedPart(t, "build/jdk-"+feature, "make jres")
 	}
 	dirs, err := filepath.Glob("/usr/lib/jvm/*")
 	if err != nil {
@@ -35,7 +35,7 @@ func jdks(t *testing.T) map[string]string {
 		t.Fatal(err)
 	}
 	for _, feature := range supported {
-		dirs = append(dirs, filepath.Join(root, "build", "jre-"+feature))
+		dirs = append(dirs, filepath.Join(root, "build", "jdk-"+feature))
 	}
 	if named := os.Getenv("JAVA_HOME"); named != "" {
 		dirs = append(dirs, named)
@@ -54,17 +54,14 @@ func jdks(t *testing.T) map[string]string {
 	return found
 }
 
-// TestJDK runs workers and clients with each JDK that this machine has, or that make jres laid out. The cut leaves out the oldest
+// TestJDK runs workers and clients with each JDK that this machine has, or that make jres laid out. The cut leaves out the newest
 // one, since the other tests run with the machine's default.
 func TestJDK(t *testing.T) {
 	found := jdks(t)
-	if found[supported[0]] == "" {
-		t.Fatalf("no JDK %s under /usr/lib/jvm nor as JAVA_HOME (make setup installs one); found %v", supported[0], found)
-	}
 	features := slices.DeleteFunc(slices.Clone(supported), func(feature string) bool { return found[feature] == "" })
 	t.Logf("this machine has JDK %v of %v", features, supported)
 	if !live() {
-		features = features[min(1, len(features)-1):]
+		features = features[:2]
 	}
 	for _, feature := range features {
 		t.Run("Java"+feature, func(t *testing.T) {

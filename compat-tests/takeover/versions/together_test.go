@@ -36,14 +36,14 @@ func ackingJar(t *testing.T, home string) string {
 
 // TestReleasesInOneCluster submits a topology with the client of each release, and waits until a worker of that release has acked.
 func TestReleasesInOneCluster(t *testing.T) {
-	testbed.NeedPart(t, "build/jre-11", "make jres")
+	testbed.NeedPart(t, "build/jdk-11", "make jres")
 	testbed.NeedPart(t, "build/storm-home/1.2.4", "make storm-older")
 	gustcluster.Need(t, testbed.JVMBudget)
 	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
-	homes, java11 := filepath.Join(root, "build", "storm-home"), filepath.Join(root, "build", "jre-11")
+	homes, java11 := filepath.Join(root, "build", "storm-home"), filepath.Join(root, "build", "jdk-11")
 	if _, err := os.Stat(java11); err != nil {
 		t.Fatalf("no Java 11 (make jres lays it out): %v", err)
 	}

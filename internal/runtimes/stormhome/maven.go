@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-const copyGoal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
+const copyGoal = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 
 // maven runs the user's Maven, so that the user's mirrors, proxies and logins apply.
 type maven struct {

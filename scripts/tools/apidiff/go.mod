@@ -1,7 +1,7 @@
 // apidiff needs a newer golang.org/x/tools than golangci-lint is released with, so it has a module of its own.
 module github.com/gust-stream/gust/scripts/tools/apidiff
 
-go 1.26.0
+go 1.27.0
 
 require (
 	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f

@@ -13,7 +13,7 @@ import (
 func writeModule(t *testing.T, a, b string) string {
 	t.Helper()
 	dir := t.TempDir()
-	for name, text := range map[string]string{"go.mod": "module m\ngo 1.26\n", "a/a.go": "package a\n" + a, "b/b.go": "package b\n" + b} {
+	for name, text := range map[string]string{"go.mod": "module m\ngo 1.27\n", "a/a.go": "package a\n" + a, "b/b.go": "package b\n" + b} {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)

@@ -23,7 +23,7 @@ import (
 )
 
 // referenceJava is the release whose compiler makes the committed bytes.
-const referenceJava = 17
+const referenceJava = 25
 
 // projects maps each JAR to the directory of its Maven project.
 func projects() map[string]string {

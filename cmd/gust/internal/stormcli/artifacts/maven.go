@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	listGoal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:list"
+	listGoal = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:list"
 	// passwordVariable carries the proxy's password to Maven, so that it is in no file and on no further command line.
 	passwordVariable = "GUST_PROXY_PASSWORD"
 )
