@@ -75,8 +75,7 @@ func (f *Form) Marshal(v reflect.Value) ([]byte, error) {
 	if err == nil && hasOldTime(data) {
 		data = repairOffsets(data, f.of, v)
 	}
-	// The library writes this escape for an invalid byte, but not for the character itself.
-	if err == nil && bytes.Contains(data, []byte(`\ufffd`)) {
+	if err == nil && hasReplacement(data) {
 		err = checkTexts(f.of, v)
 	}
 	return data, err

@@ -14,6 +14,12 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
+// hasReplacement reports whether a text has U+FFFD, which stands for an invalid byte. Package encoding/json writes the character itself,
+// and the lenient encoder writes its escape.
+func hasReplacement(data []byte) bool {
+	return bytes.Contains(data, []byte("\ufffd")) || bytes.Contains(data, []byte(`\ufffd`))
+}
+
 // checkTexts finds a string that is not UTF-8.
 func checkTexts(t *gotype.Type, v reflect.Value) error {
 	return walk(t, v, func(t *gotype.Type, v reflect.Value) error {

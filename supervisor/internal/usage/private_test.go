@@ -17,9 +17,9 @@ import (
 
 // mapper fills 64 MiB of a file without a name through a shared mapping, as ZGC does with its heap. The argument is the file's label.
 const mapper = `
-import mmap, os, sys
+import ctypes, mmap, os, sys
 size = 64 << 20
-fd = os.memfd_create(sys.argv[1])
+fd = ctypes.CDLL(None).memfd_create(sys.argv[1].encode(), 0)  # Builds for old C libraries lack os.memfd_create.
 os.ftruncate(fd, 4 * size)
 heap = mmap.mmap(fd, size)
 for page in range(0, size, mmap.PAGESIZE):
