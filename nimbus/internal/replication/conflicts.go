@@ -119,7 +119,7 @@ func wasRebuilt(old, next replica.SetRecord, claims []replica.Claim) bool {
 }
 
 // dropSettled removes the claims that the records account for, and the removals that are older than the retention time. A claim on data
-// never expires.
+// never expires. Each term begins the time of a removal again, because supervisors that were down with Nimbus may still hold the data.
 func (rc *Controller) dropSettled(ctx context.Context, s *recordSet) error {
 	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
 	expired := func(millis int64) bool { return retain > 0 && rc.Now().Sub(time.UnixMilli(millis)) > retain }
@@ -140,7 +140,7 @@ func (rc *Controller) dropSettled(ctx context.Context, s *recordSet) error {
 		}
 	}
 	for name, r := range s.removals {
-		if !expired(r.Time) {
+		if !expired(max(r.Time, s.survey.began.UnixMilli())) {
 			continue
 		}
 		if err := rc.States.ForgetRemoval(ctx, name); err != nil {

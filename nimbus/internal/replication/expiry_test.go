@@ -3,9 +3,12 @@
 package replication
 
 import (
+	"context"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -74,5 +77,28 @@ func TestAStateInConflictDoesNotExpire(t *testing.T) {
 	s.claims = map[stateapi.Name][]replica.Claim{w.Def.Name: rivals}
 	if !s.nextRecord(w, replica.View{Claims: rivals}, expired, false).Exists() {
 		t.Error("the state has expired although nobody has resolved its conflict")
+	}
+}
+
+type forgetfulStates struct{ States }
+
+func (forgetfulStates) ForgetRemoval(context.Context, stateapi.Name) error { return nil }
+
+func TestARemovalOutlastsALongOutageOfTheCluster(t *testing.T) {
+	const day = 24 * time.Hour
+	removed := time.Unix(1e9, 0)
+	now := removed.Add(30 * day)
+	rc := New(Config{Conf: config.Conf{config.GustStateRetainSecs: int64(7 * day / time.Second)}})
+	rc.States = forgetfulStates{}
+	rc.Now = func() time.Time { return now }
+	s := newRecordSet()
+	s.survey.began = now
+	s.removals[stateapi.Name{Component: "count"}] = statestore.Removal{Time: removed.UnixMilli()}
+	if err := rc.dropSettled(t.Context(), s); err != nil || len(s.removals) != 1 {
+		t.Fatalf("at the start of a term, the removals are %v, with the error %v", s.removals, err)
+	}
+	now = now.Add(8 * day)
+	if err := rc.dropSettled(t.Context(), s); err != nil || len(s.removals) != 0 {
+		t.Errorf("after the retention time, the removals are %v, with the error %v", s.removals, err)
 	}
 }

@@ -27,6 +27,7 @@ const maxGrace = 5 * time.Second
 // survey is the progress of one term's survey. The zero value holds nothing back.
 type survey struct {
 	term     uint64
+	began    time.Time
 	answered map[string]bool
 	// expected has a deadline for each supervisor that may hold state and has not registered as a replica host.
 	expected map[string]time.Time
@@ -52,6 +53,7 @@ type survey struct {
 func (rc *Controller) newSurvey(ctx context.Context) (survey, error) {
 	u := survey{
 		term:       uint64(time.Now().UnixNano()),
+		began:      rc.Now(),
 		answered:   map[string]bool{},
 		expected:   map[string]time.Time{},
 		rebuilding: map[stateapi.Name]time.Time{},
