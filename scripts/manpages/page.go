@@ -49,6 +49,7 @@ func parseHelp(text string) (help, error) {
 			h.flags[len(h.flags)-1].summary += " " + trimmed
 		default:
 			name, summary, _ := strings.Cut(trimmed, "  ")
+			name = strings.TrimSuffix(name, "[=true|false]") // Every switch has this.
 			h.flags = append(h.flags, entry{name, strings.TrimSpace(summary)})
 		}
 	}

@@ -42,10 +42,10 @@ func TestChangedSettings(t *testing.T) {
 	testbed.Long(t)
 	testbed.NeedProgram(t, "javac", "a JDK")
 	dir := t.TempDir()
-	file := filepath.Join(dir, "Instances.java")
-	if err := os.WriteFile(file, []byte(instances), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	const source = "org/apache/storm/topology/Instances.java"
+	file := filepath.Join(dir, source)
+	testbed.Must(t, os.MkdirAll(filepath.Dir(file), 0o700))
+	testbed.Must(t, os.WriteFile(file, []byte(instances), 0o600))
 	if out, err := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", file, dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -61,7 +61,7 @@ func TestChangedSettings(t *testing.T) {
 		Applied:     []string{"boxed", "period", "sized", "slots.count", "topic", "unit"},
 	}
 	kept := []string{"slots.byKey", "ranking", "remaining"}
-	for name, want := range map[string]fieldfit.Settings{"same": {}, "other": changed, "Instances.java": {}} {
+	for name, want := range map[string]fieldfit.Settings{"same": {}, "other": changed, source: {}} {
 		if got := fieldfit.ChangedSettings(read("first"), read(name), kept); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
