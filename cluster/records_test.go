@@ -24,7 +24,7 @@ import (
 )
 
 func stateOf(task int32) stateapi.Definition {
-	return stateapi.Definition{Name: stateapi.Name{Topology: "a/b & c", Owner: "", Component: "count/x", Task: task}, Tasks: 4, Shards: 32, Encoder: "e"}
+	return stateapi.Definition{Topology: "a/b & c", Owner: "", Component: "count/x", Task: task, Tasks: 4, Shards: 32, Encoder: "e"}
 }
 
 func recordOn(task int32, epoch uint64, owner replica.Peer) replica.SetRecord {

@@ -262,7 +262,7 @@ func TestHostilePeersKeepNoScrapeOut(t *testing.T) {
 
 func TestProblemsAreCountedByKindSeverityAndTopology(t *testing.T) {
 	t.Parallel()
-	stalled := calls.Problem{Kind: calls.ProblemStalled, Severity: calls.Warning, Where: calls.Where{Name: "words"}}
+	stalled := calls.Problem{Kind: calls.ProblemStalled, Severity: calls.Warning, Name: "words"}
 	f := nimbus.MetricsSnapshot{Problems: func(context.Context) ([]calls.Problem, error) { return []calls.Problem{stalled, stalled}, nil }}
 	_, text := ask(t, nil, "/metrics", "", func(ctx context.Context, out *scrape) {
 		if err := addProblems(ctx, out, f); err != nil {

@@ -32,7 +32,7 @@ func keepsReplicas(t *testing.T, site *nimbustest.Site, id string, peer statesto
 // stateIsOn makes supervisor "a" request a topology's state, and waits until its primary and replica hosts are exactly these.
 func stateIsOn(t *testing.T, site *nimbustest.Site, topology string, want ...replica.Peer) {
 	t.Helper()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: topology, Component: "count"}, Tasks: 1, Shards: 32}
+	def := stateapi.Definition{Topology: topology, Component: "count", Tasks: 1, Shards: 32}
 	if err := statestore.New(site.State).SendReport(t.Context(), replica.Report{Def: def, From: "a", Wanted: true}); err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestTasksKeepToTheLayoutOfTheirStates(t *testing.T) {
 		keepsReplicas(t, site, node, statestore.Host{Version: version})
 	}
 	owner, _ := savedConf(t, site.Client(t), id)[config.TopologySubmitterUser].(string)
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Owner: owner, Component: "count"}, Tasks: 1, Shards: 1}
+	def := stateapi.Definition{Topology: "words", Owner: owner, Component: "count", Tasks: 1, Shards: 1}
 	nimbustest.Until(t, "the state has its copy", func() bool {
 		w, err := statestore.New(site.State).Record(t.Context(), def.Name)
 		if err != nil || len(slices.Concat(w.Config.Copies...)) > 0 {

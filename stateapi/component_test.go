@@ -39,7 +39,7 @@ func TestOnlyTheEntryOfItsOwnComponentDropsAState(t *testing.T) {
 		{"k", 2, false},
 		{"k=v", 2, true},
 	} {
-		d := Definition{Name: Name{Component: c.state}, Tasks: c.tasks}
+		d := Definition{Component: c.state, Tasks: c.tasks}
 		if got := d.Dropped(entries); got != c.want {
 			t.Errorf("%s with %d tasks: dropped is %v", c.state, c.tasks, got)
 		}

@@ -104,8 +104,8 @@ func TestRoutes(t *testing.T) {
 			{Topology: "words", Owner: "bob", Component: "count", Tasks: 1, Here: []int32{0}},
 		}}))
 	testbed.Must(t, sitestore.New(b.cluster).SetStreams(ctx, []query.Status{{
-		Name: "eu/trades", Definition: query.Definition{Schema: query.Schema{{Name: "price", Type: query.Float}}, RetainMB: 64}, Published: 9, Retained: 9,
-		Counts: query.Counts{Sent: 5, Shed: 4}, Grants: []query.Grant{{Site: "us", Rate: 5}}, Subscribers: []query.Subscriber{{Site: "us", Done: 9}},
+		Name: "eu/trades", Schema: query.Schema{{Name: "price", Type: query.Float}}, RetainMB: 64, Published: 9, Retained: 9,
+		Sent: 5, Shed: 4, Grants: []query.Grant{{Site: "us", Rate: 5}}, Subscribers: []query.Subscriber{{Site: "us", Done: 9}},
 	}}))
 	b.secret = []byte("the same in each run")
 	unasked := b.routes()

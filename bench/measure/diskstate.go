@@ -113,7 +113,7 @@ func (c *counters) start(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "bench", Component: "counters"}, Tasks: 1, Shards: stateapi.DefaultShards, Encoder: "bytes"}
+	def := stateapi.Definition{Topology: "bench", Component: "counters", Tasks: 1, Shards: stateapi.DefaultShards, Encoder: "bytes"}
 	c.state, err = client.Open(ctx, client.Config{Socket: socket}, def)
 	return err
 }

@@ -215,7 +215,7 @@ const (
 
 func lostState(task int) stateapi.Definition {
 	return stateapi.Definition{
-		Name: stateapi.Name{Topology: "lost", Component: "bolt", Task: int32(task + 1)}, Tasks: lostTasks, Shards: stateapi.DefaultShards, Encoder: "bytes",
+		Topology: "lost", Component: "bolt", Task: int32(task + 1), Tasks: lostTasks, Shards: stateapi.DefaultShards, Encoder: "bytes",
 	}
 }
 

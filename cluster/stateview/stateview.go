@@ -162,7 +162,7 @@ func addReplicas(lines []Line, records []statestore.Record) []Line {
 		k.node = ""
 		l := lost[k]
 		if l == nil {
-			l = &Line{StateComponent: statestore.StateComponent{Topology: k.topology, Owner: k.owner, Component: k.component, Tasks: w.Def.Tasks}}
+			l = &Line{Topology: k.topology, Owner: k.owner, Component: k.component, Tasks: w.Def.Tasks}
 			lost[k] = l
 		}
 		l.Here, l.Copies = append(l.Here, w.Def.Task), l.Copies.with(ReplicasOf(w))

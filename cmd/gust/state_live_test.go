@@ -52,7 +52,7 @@ func fillState(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	dir, keep := strings.CutSuffix(args[0], "+")
 	state, err := client.Open(context.Background(), client.Config{Socket: ts.MkAbs(dir + "/state.sock"), Wait: time.Minute}, stateapi.Definition{
-		Name: stateapi.Name{Topology: args[1], Owner: args[2], Component: "count", Task: int32(task)}, Tasks: 2, Shards: 8, Encoder: "json",
+		Topology: args[1], Owner: args[2], Component: "count", Task: int32(task), Tasks: 2, Shards: 8, Encoder: "json",
 	})
 	ts.Check(err)
 	for i := range count {

@@ -67,10 +67,10 @@ func openState(t *testing.T, dir string, task int32) *statectl.Client {
 	})
 	c := <-kept
 	f, err := c.Ask(wire.Open, func(b *wire.Builder) {
-		(&wire.OpenRequest{Definition: stateapi.Definition{
-			Name:  stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: task},
+		(&wire.OpenRequest{
+			Topology: "words", Owner: "ann", Component: "count", Task: task,
 			Tasks: 4, Shards: 32, Encoder: "bytes",
-		}}).Append(b)
+		}).Append(b)
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func TestNormalizeHidesOnlyWhatDiffersBetweenRuns(t *testing.T) {
 		"topology.users": []any{me.Username, "other"}, "nimbus.thrift.port": 4001.0, "drpc.port": 3772.0,
 		"topology.workers": 4001.0, "supervisor.slots.ports": []any{1.0, 2.0}, "null": nil,
 	}
-	if err := normalize(conf, &gustcluster.Site{Options: gustcluster.Options{Dir: "/tmp/x"}, NimbusPort: 4001}, "fs-1-1700000000"); err != nil {
+	if err := normalize(conf, &gustcluster.Site{Dir: "/tmp/x", NimbusPort: 4001}, "fs-1-1700000000"); err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]any{

@@ -77,10 +77,11 @@ func newHome(ctx context.Context, task dataflow.Task, own config.Conf) (*home, e
 	w := ambient.From(ctx)
 	conf := config.Merge(config.Merge(defaults, w.Conf), own)
 	conf[config.TopologyName] = task.Dataflow
-	h := &home{worker: w, log: task.Log, Context: component.Context{
+	h := &home{
+		worker: w, log: task.Log,
 		Topology: w.Topology, Component: task.Operator, Conf: conf, Tasks: map[int32]string{}, Dir: w.Resources,
 		Task: int32(task.Index + 1),
-	}}
+	}
 	for i := range int32(task.Count) {
 		h.Tasks[i+1] = task.Operator
 	}

@@ -19,7 +19,7 @@ func Example() {
 		Symbol string
 		Time   time.Time
 	}
-	wants := stream.Subscription{Query: query.Query{Fields: []string{"symbol", "_time"}}}
+	wants := stream.Subscription{Fields: []string{"symbol", "_time"}}
 	source := bridge.StreamSource("eu/trades", wants, func(t *component.Tuple) (trade, error) {
 		symbol, err := component.String(t, "symbol")
 		if err != nil {

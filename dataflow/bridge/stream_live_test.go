@@ -68,7 +68,7 @@ func TestAJobCopiesANamedStreamAcrossAFailure(t *testing.T) {
 	}
 	testbed.Must(t, job(dataflow.Slice(numbers), bridge.StreamSink("in", []string{"n"}, encode)).Run(t.Context(), dataflow.RunOptions{}))
 
-	wants := stream.Subscription{Query: query.Query{Fields: []string{"n"}}}
+	wants := stream.Subscription{Fields: []string{"n"}}
 	fails(t, job(bridge.StreamSource("in", wants, decode), brokenOnce()).Run(t.Context(), dataflow.RunOptions{}), "the sink is broken")
 	nimbustest.Background(t, "job", func(ctx context.Context) error {
 		return job(bridge.StreamSource("in", wants, decode), bridge.StreamSink("out", []string{"n"}, encode)).Run(ctx, dataflow.RunOptions{})

@@ -29,7 +29,7 @@ func TestConformance(t *testing.T) {
 	conn, user, err := d.address.connect(t.Context())
 	testbed.Must(t, err)
 	defer func() { testbed.Must(t, conn.Close(t.Context())) }()
-	w := &writer[struct{}]{session: session{ctx: t.Context(), conn: conn, user: user}}
+	w := &writer[struct{}]{ctx: t.Context(), conn: conn, user: user}
 	conformtest.Run(t, conformtest.Connector{
 		Tag: "json", TimeUnit: time.Microsecond, DurationUnit: time.Microsecond, Divisor: 5,
 		Carry: func(t *testing.T, cases []*conformtest.Case) {

@@ -72,7 +72,7 @@ func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (
 		return nil, err
 	}
 	ctx, interrupt := context.WithCancel(ctx)
-	w := &writer[T]{session: session{ctx: ctx, conn: conn, user: user}, interrupt: interrupt, sink: s}
+	w := &writer[T]{ctx: ctx, conn: conn, user: user, interrupt: interrupt, sink: s}
 	if err := w.open(task, handle); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}

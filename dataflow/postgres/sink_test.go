@@ -42,7 +42,7 @@ func TestMistakes(t *testing.T) {
 }
 
 func FuzzDecodeHandle(f *testing.F) {
-	f.Add(append([]byte(`{"version":1}`+"\n"), s2.Encode(nil, []byte("1\n"))...))
+	f.Add(append([]byte(`{"version":1}`+"\n"), s2.Encode(nil, []byte("1\n"))...)) //nolint:staticcheck // Checkpoints store rows as S2.
 	f.Add([]byte(`{"version":1}` + "\n\xff\xff\xff\xff\x0f"))
 	f.Fuzz(func(t *testing.T, handle []byte) {
 		if h, _, err := decodeHandle(handle); err == nil && h.Version != handleVersion {

@@ -188,7 +188,7 @@ func (w *writer[T]) startSending() error {
 	rows, first, result := w.rows[w.sent:], w.sent == 0, make(chan error, 1)
 	w.sent, w.sending = len(w.rows), result
 	go func() { result <- w.sendPart(rows, first) }()
-	w.parts = append(w.parts, s2.Encode(nil, rows))
+	w.parts = append(w.parts, s2.Encode(nil, rows)) //nolint:staticcheck // Checkpoints store rows as S2.
 	return nil
 }
 
@@ -231,7 +231,7 @@ func (w *writer[T]) Prepare(int64) ([]byte, error) {
 	}
 	line = append(line, '\n')
 	if len(w.rows) == 0 {
-		return append(line, s2.Encode(nil, nil)...), nil
+		return append(line, s2.Encode(nil, nil)...), nil //nolint:staticcheck // Checkpoints store rows as S2.
 	}
 	handle, err := s2.ConcatBlocks(line, w.parts...)
 	w.rows = w.rows[:0]

@@ -43,7 +43,7 @@ func TestAdvise(t *testing.T) {
 		}, "8 filter asia"},
 	} {
 		s := Site{
-			Config: Config{Cores: 8, Contracts: map[string]Contract{"us": {Pay: 3}, "asia": {Pay: 3}}}, Name: "eu", Spans: []multisite.Record{ownOf("eu")},
+			Cores: 8, Contracts: map[string]Contract{"us": {Pay: 3}, "asia": {Pay: 3}}, Name: "eu", Spans: []multisite.Record{ownOf("eu")},
 			Work:  []multisite.Work{{Topology: "eu", Component: "chatty", Cores: 5, In: 1e4, Out: 1e5}, {Topology: "eu", Component: "filter", Cores: 5, In: 1e4}},
 			Peers: map[string]multisite.Seen{"us": takes(9, 1), "asia": takes(9, 2)},
 		}
@@ -89,7 +89,7 @@ func TestAHundredSitesSettle(t *testing.T) {
 	measure := func() map[string]Site {
 		all := map[string]Site{}
 		for i := range n {
-			s := Site{Config: Config{Cores: threshold, Contracts: map[string]Contract{}}, Name: records[i].Home, Peers: map[string]multisite.Seen{}}
+			s := Site{Cores: threshold, Contracts: map[string]Contract{}, Name: records[i].Home, Peers: map[string]multisite.Seen{}}
 			for j := i + n - 2; j <= i+n+2; j++ {
 				one := records[j%n]
 				s.Spans, s.Contracts[one.Home] = append(s.Spans, one), Contract{Cores: 3}

@@ -184,7 +184,7 @@ func FuzzTuples(f *testing.F) {
 	b := inUS()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		for task := range int16(6) {
-			r := workerReader{sorter: sorter{Border: b}}
+			r := workerReader{Border: b}
 			_ = r.add(t.Context(), frame.Frame{Code: task, Payload: data})
 			if len(r.builders) > 0 {
 				t.Errorf("a tuple for task %d leaves, and eu has no bolt", task)

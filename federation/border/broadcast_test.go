@@ -58,7 +58,7 @@ func TestABroadcastReachesEachTaskOfEachRegionOnce(t *testing.T) {
 		sent []uint64
 	}{{[]string{"asia", "eu", "us"}, []uint64{2}}, {[]string{"asia", "us"}, []uint64{2, 4, 5}}} {
 		eu := runEU(t, t.TempDir(), ruled(c.regions...))
-		r := workerReader{sorter: sorter{Border: eu.Border}}
+		r := workerReader{Border: eu.Border}
 		for _, task := range c.sent {
 			payload := (&wireTuple{task: task, source: 6, stream: 2}).appendFrame(nil, 7, int64(task))[frameHead:]
 			testbed.Must(t, r.add(t.Context(), frame.Frame{Code: int16(task), Payload: payload}))

@@ -67,7 +67,7 @@ func (m *merging) send(site string, bolt int32, parts ...[]byte) {
 		_, _ = (*net.Buffers)(&parts).WriteTo(near)
 		_ = near.Close()
 	}()
-	hello := Hello{channel: channel{Bolt: bolt}, Placement: "0.0", Incarnation: 1, Stamps: true, Clocks: true}
+	hello := Hello{Bolt: bolt, Placement: "0.0", Incarnation: 1, Stamps: true, Clocks: true}
 	_ = m.Receive(m.t.Context(), site, hello, far, func(uint64) error { return nil })
 }
 

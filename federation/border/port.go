@@ -48,7 +48,7 @@ func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()
 	reporting, cancel := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
 	reporter.Go(func() { b.reportPressure(reporting, conn, conn.site) })
-	r := workerReader{sorter: sorter{Border: b}, expander: frame.NewExpander(min(b.cfg.Span.Plan.MaxExpanded, maxTuple))}
+	r := workerReader{Border: b, expander: frame.NewExpander(min(b.cfg.Span.Plan.MaxExpanded, maxTuple))}
 	err := r.readAll(ctx, conn, sync.OnceFunc(func() {
 		b.noteSender(conn)
 		known()

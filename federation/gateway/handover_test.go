@@ -53,7 +53,7 @@ func FuzzSiteRequests(f *testing.F) {
 	f.Add([]byte("\xff\xff\xff\x7f\xff\xff\xff\x7f"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		current := &term{standbys: map[string]int{}, notices: make(chan multisite.Notice, 1)}
-		g := &Gateway{Deps: Deps{Log: zap.NewNop()}, term: current, hub: stream.NewHub(stream.Config{Dir: t.TempDir()}, nil, zap.NewNop())}
+		g := &Gateway{Log: zap.NewNop(), term: current, hub: stream.NewHub(stream.Config{Dir: t.TempDir()}, nil, zap.NewNop())}
 		g.mirrors = mirror.NewSet(mirror.Config{Timeout: time.Second, Gone: g.gone, Log: zap.NewNop()})
 		conn, _ := net.Pipe()
 		defer func() { _ = conn.Close() }()

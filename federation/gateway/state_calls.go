@@ -49,7 +49,7 @@ func (p peerCalls) Call(ctx context.Context, r *relay.Request) (*relay.Answer, e
 		from.User = r.From.User
 	}
 	answer, err := relay.Over(p.nimbus.Client_()).Call(ctx, &relay.Request{
-		Scope: relay.Scope{Topology: r.Topology}, Op: r.Op, Node: r.Node, Args: r.Args, From: from, Changes: r.Changes, Body: r.Body, Dst: r.Dst,
+		Topology: r.Topology, Op: r.Op, Node: r.Node, Args: r.Args, From: from, Changes: r.Changes, Body: r.Body, Dst: r.Dst,
 	})
 	return answer, extension.WithCode(cmp.Or(extension.CodeOf(err), extension.Unavailable), err)
 }

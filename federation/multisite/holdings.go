@@ -136,7 +136,7 @@ func (s Submission) Check(all []Holding) error {
 			continue
 		}
 		for i, site := range sites {
-			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}
+			d := stateapi.Definition{Topology: h.Topology, Component: h.Component, Task: int32(i), Tasks: h.Tasks}
 			same := int(h.Tasks) == len(sites)
 			isDropped := !same && s.DropsChanged
 			if !h.Has(s.Home, d) || isDropped || h.rescaledIn(all) || s.findsState(all, d, site, same) {

@@ -145,5 +145,5 @@ func originOf(s multisite.Record, c multisite.Component, task int32) Origin {
 }
 
 func (o Origin) definition(state string) stateapi.Definition {
-	return stateapi.Definition{Name: stateapi.Name{Topology: o.Topology, Component: state, Task: o.Task}, Tasks: o.Tasks}
+	return stateapi.Definition{Topology: o.Topology, Component: state, Task: o.Task, Tasks: o.Tasks}
 }

@@ -169,7 +169,7 @@ func (s *site) replicaStatus() multisite.Replica {
 }
 
 func definition(state string) stateapi.Definition {
-	return stateapi.Definition{Name: stateapi.Name{Topology: "counts", Component: state}, Tasks: 1, Shards: 4}
+	return stateapi.Definition{Topology: "counts", Component: state, Tasks: 1, Shards: 4}
 }
 
 // open opens a state as a client would, retrying until it is ready, and returns the session.

@@ -86,7 +86,7 @@ func (c *Replicator) prefetchTask(ctx context.Context, s multisite.Record, compo
 			continue
 		}
 		def := stateapi.Definition{
-			Name:  stateapi.Name{Topology: s.Name, Owner: s.Owner, Component: state, Task: task - component.First},
+			Topology: s.Name, Owner: s.Owner, Component: state, Task: task - component.First,
 			Tasks: int32(component.Tasks()), Shards: h.Hello.Shards, Encoder: h.Hello.Encoder,
 		}
 		for {

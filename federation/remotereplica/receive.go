@@ -172,7 +172,7 @@ func validShards(n int32) bool { return n >= 1 && n <= replica.MaxShards && n&(n
 // beginIntake creates the namespace of a new transfer.
 func (d *Store) beginIntake(hello Hello) (*intake, error) {
 	def := stateapi.Definition{
-		Name:    stateapi.Name{Topology: hello.Topology, Owner: rand.Text(), Component: hello.State, Task: hello.Task},
+		Topology: hello.Topology, Owner: rand.Text(), Component: hello.State, Task: hello.Task,
 		Shards:  hello.Shards,
 		Encoder: hello.Encoder,
 	}

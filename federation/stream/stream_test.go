@@ -51,8 +51,8 @@ func TestGrantsEndLiveSubscriptions(t *testing.T) {
 	ctx := t.Context()
 	testbed.Must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us"}))
 	eu.publish("notes", 0, 3, 0)
-	plain := us.subscribe("eu/notes", Subscription{Query: query.Query{Fields: []string{"n"}}})
-	prying := us.subscribe("eu/notes", Subscription{Query: query.Query{Fields: []string{"n"}, Where: []string{"secret>a"}}})
+	plain := us.subscribe("eu/notes", Subscription{Fields: []string{"n"}})
+	prying := us.subscribe("eu/notes", Subscription{Fields: []string{"n"}, Where: []string{"secret>a"}})
 	for _, sub := range []*Subscriber{plain, prying} { // The owner has computed two more results for each.
 		d, err := sub.Next(ctx, 1)
 		testbed.Must(t, err)

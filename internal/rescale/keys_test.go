@@ -119,8 +119,8 @@ func TestAFormatMustSuitTheEncoder(t *testing.T) {
 func TestNewStatesContinueTheTransactionsOfTheOldOnes(t *testing.T) {
 	state := func(task int32, encoder string, committed, prepared *int64) relay.CutState {
 		return relay.CutState{
-			Definition: stateapi.Definition{Name: stateapi.Name{Component: "count", Task: task}, Tasks: 2, Encoder: encoder},
-			Progress:   relay.Progress{Committed: committed, Prepared: prepared},
+			Component: "count", Task: task, Tasks: 2, Encoder: encoder,
+			Committed: committed, Prepared: prepared,
 		}
 	}
 	newChange := func(states []relay.CutState, component string, to int32) (*change, error) {

@@ -42,8 +42,8 @@ func TestAnOrderThatTheTasksDoNotShowIsNotTakenSilently(t *testing.T) {
 			regroup := &routing.Change{Old: routing.Input{Fields: []string{"shop", "item"}}, Next: routing.Input{Fields: strings.Fields(c.next)}}
 			formats = withLayouts(formats, regroup, c.from)
 		}
-		r := &run{Options: Options{TrustKeys: c.trusted}}
-		planned := &change{Component: Component{From: c.from, To: c.to}}
+		r := &run{TrustKeys: c.trusted}
+		planned := &change{From: c.from, To: c.to}
 		got := ""
 		if err := r.checkOrder(planned, keys, newPlacer(formats[0], "json", c.from, c.to)); err != nil {
 			got = "refused"

@@ -16,7 +16,7 @@ import (
 func TestBoltsWithASlashInTheirNames(t *testing.T) {
 	var states []relay.CutState
 	for component, tasks := range map[string]int32{"count": 2, "count/window": 2, "count/daily": 3, "count/daily/window": 3} {
-		states = append(states, relay.CutState{Definition: stateapi.Definition{Name: stateapi.Name{Component: component}, Tasks: tasks}})
+		states = append(states, relay.CutState{Component: component, Tasks: tasks})
 	}
 	for _, c := range []struct {
 		named, component, part string
@@ -41,14 +41,14 @@ func TestBoltsWithASlashInTheirNames(t *testing.T) {
 
 func TestADataflowOfWhichSomeStatesWereGivenUp(t *testing.T) {
 	state := func(stage string, task int32) relay.CutState {
-		return relay.CutState{Definition: stateapi.Definition{Name: stateapi.Name{Component: stage, Task: task}, Tasks: 2, Encoder: stateapi.DataflowEncoder}}
+		return relay.CutState{Component: stage, Task: task, Tasks: 2, Encoder: stateapi.DataflowEncoder}
 	}
 	old := &oldStates{
 		scope:  relay.Scope{Topology: "job"},
 		states: []relay.CutState{state("count", 0), state("count", 1), state("sum", 1)},
 	}
 	plan := func(stages ...topology.Stage) ([]*change, error) {
-		r := &run{old: old, Options: Options{Target: &Target{Restores: true}, Program: &Program{Stages: stages}}}
+		r := &run{old: old, Target: &Target{Restores: true}, Program: &Program{Stages: stages}}
 		return r.planDataflow()
 	}
 	_, err := plan(topology.Stage{Name: "count", Tasks: 4}, topology.Stage{Name: "sum", Tasks: 2})

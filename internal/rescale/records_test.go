@@ -152,7 +152,7 @@ func TestFieldsThatCannotBeDivided(t *testing.T) {
 func TestFieldsBelongToExactlyTheirBolt(t *testing.T) {
 	var states []relay.CutState
 	for _, component := range []string{"a/b/fields", "a/fields"} {
-		states = append(states, relay.CutState{Definition: stateapi.Definition{Name: stateapi.Name{Component: component}, Tasks: 2, Encoder: fieldstate.Encoder}})
+		states = append(states, relay.CutState{Component: component, Tasks: 2, Encoder: fieldstate.Encoder})
 	}
 	for _, named := range []string{"a", "a/b"} {
 		for _, s := range states {
@@ -168,7 +168,7 @@ func TestABoltWithASlashIsNoPartOfAnother(t *testing.T) {
 	var states []relay.CutState
 	var listed []relay.State
 	for component, bolt := range map[string]string{"a": "", "a/window": "a", "a/b": "a/b", "a/b/window": "a/b"} {
-		def := stateapi.Definition{Name: stateapi.Name{Component: component}, Tasks: 2}
+		def := stateapi.Definition{Component: component, Tasks: 2}
 		states = append(states, relay.CutState{Definition: def, Bolt: bolt})
 		listed = append(listed, relay.State{Definition: def, Bolt: bolt})
 	}

@@ -113,8 +113,8 @@ func TestARescaleRecordsTheGroupingThatItDividesFor(t *testing.T) {
 		{from: 2, stored: groupedBy(), fields: []string{"shop"}, want: groupedBy(), outcome: "not grouped by fields"},
 		{from: 2, fields: []string{"shop"}, outcome: "not recorded"},
 	} {
-		planned := &change{Component: Component{From: c.from, To: 4}, routing: c.stored.Text()}
-		regroup, err := (&run{Options: Options{Fields: c.fields}}).applyFields(planned)
+		planned := &change{From: c.from, To: 4, routing: c.stored.Text()}
+		regroup, err := (&run{Fields: c.fields}).applyFields(planned)
 		if got := fmt.Sprint(regroup, err); !strings.Contains(got, cmp.Or(c.outcome, "<nil> <nil>")) || planned.routing != c.want.Text() {
 			t.Errorf("%+v: %s, and the routing is %s", c, got, planned.routing)
 		}

@@ -52,8 +52,8 @@ func NewSources(tasks map[int32]string, streams map[string]map[string][]string) 
 		for i, name := range names {
 			fields := streams[component][name]
 			all = append(all, source{
-				Source: tuple.Source{Component: component, Stream: name, StreamID: int32(i) + 1, Task: task, Fields: fields},
-				trees:  OfTrees(name) && len(fields) >= 1 && len(fields) <= 3,
+				Component: component, Stream: name, StreamID: int32(i) + 1, Task: task, Fields: fields,
+				trees: OfTrees(name) && len(fields) >= 1 && len(fields) <= 3,
 			})
 		}
 		s.tasks[task+1] = all

@@ -52,7 +52,7 @@ func newWorld(t *testing.T, seed uint64, stages ...*stage) *world {
 	t.Helper()
 	w := &world{t: t, stages: stages, states: map[string]State{}, random: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1e9, 0)}
 	for i := range stages {
-		w.states[strconv.Itoa(i)] = State{Bounds: monitor.Bounds{Min: 1, Max: 96, Target: DefaultTarget, WindowSecs: 60}}
+		w.states[strconv.Itoa(i)] = State{Min: 1, Max: 96, Target: DefaultTarget, WindowSecs: 60}
 	}
 	return w
 }
@@ -221,19 +221,19 @@ func TestBoltsBehindASaturatedOneGrowWithIt(t *testing.T) {
 
 func TestAdvice(t *testing.T) {
 	in := func(from string) map[string]float64 { return map[string]float64{from: 100} }
-	upTo := func(n int) State { return State{Bounds: monitor.Bounds{Min: 1, Max: n, Target: DefaultTarget}} }
+	upTo := func(n int) State { return State{Min: 1, Max: n, Target: DefaultTarget} }
 	advice := Advise(time.Unix(1e9, 0), []Bolt{
-		{ID: "idle", Executors: 8, Tasks: 8, Load: Load{Rate: 100, Work: 1.2, Busiest: 0.15}},
-		{ID: "busy", Executors: 7, Tasks: 7, Load: Load{Rate: 100, Work: 6.3, Busiest: 0.9}},
-		{ID: "blocked", Executors: 1, Tasks: 1, Load: Load{Rate: 100, Work: 1, Busiest: 1, Full: true}},
-		{ID: "full", Executors: 1, Tasks: 1, Load: Load{Rate: 100, Work: 1, Busiest: 1, Full: true}, Inputs: in("blocked")},
-		{ID: "ring", Executors: 1, Tasks: 1, Load: Load{Rate: 100, Work: 1, Busiest: 1, Full: true}, Inputs: in("ring")},
-		{ID: "stuck", Executors: 2, Tasks: 2, Load: Load{Work: 2, Busiest: 1}},
+		{ID: "idle", Executors: 8, Tasks: 8, Rate: 100, Work: 1.2, Busiest: 0.15},
+		{ID: "busy", Executors: 7, Tasks: 7, Rate: 100, Work: 6.3, Busiest: 0.9},
+		{ID: "blocked", Executors: 1, Tasks: 1, Rate: 100, Work: 1, Busiest: 1, Full: true},
+		{ID: "full", Executors: 1, Tasks: 1, Rate: 100, Work: 1, Busiest: 1, Full: true, Inputs: in("blocked")},
+		{ID: "ring", Executors: 1, Tasks: 1, Rate: 100, Work: 1, Busiest: 1, Full: true, Inputs: in("ring")},
+		{ID: "stuck", Executors: 2, Tasks: 2, Work: 2, Busiest: 1},
 		{ID: "unused", Executors: 2, Tasks: 2},
-		{ID: "bursts", Executors: 4, Tasks: 4, Load: Load{Rate: 100, Work: 0.1, Busiest: 0.03}, SaturatedLately: true},
-		{ID: "threads", Executors: 4, Tasks: 4, Load: Load{Rate: 100}, Unmeasured: true},
-		{ID: "starved", Executors: 2, Tasks: 2, Load: Load{Rate: 100, Work: 2, Busiest: 1}, ShortOfCPU: true},
-		{ID: "bounded", Executors: 2, Tasks: 2, Load: Load{Rate: 100, Work: 2, Busiest: 1}},
+		{ID: "bursts", Executors: 4, Tasks: 4, Rate: 100, Work: 0.1, Busiest: 0.03, SaturatedLately: true},
+		{ID: "threads", Executors: 4, Tasks: 4, Rate: 100, Unmeasured: true},
+		{ID: "starved", Executors: 2, Tasks: 2, Rate: 100, Work: 2, Busiest: 1, ShortOfCPU: true},
+		{ID: "bounded", Executors: 2, Tasks: 2, Rate: 100, Work: 2, Busiest: 1},
 	}, map[string]State{"bounded": upTo(4), "full": upTo(1)})
 	for id, want := range map[string]int{
 		"idle": 2, "busy": 9, "stuck": 2, "unused": 2, "bursts": 4, "threads": 4, "starved": 2, "bounded": 4, "blocked": 1, "full": 1,
@@ -261,7 +261,7 @@ func TestConfigure(t *testing.T) {
 
 func TestABoltWithUnmeasuredWorkDoesNotShrink(t *testing.T) {
 	for unmeasured, want := range map[bool]int{false: 1, true: 8} {
-		idle := Bolt{ID: "b", Executors: 8, Tasks: 8, Load: Load{Rate: 100, Work: 0.08, Busiest: 0.01}, Unmeasured: unmeasured}
+		idle := Bolt{ID: "b", Executors: 8, Tasks: 8, Rate: 100, Work: 0.08, Busiest: 0.01, Unmeasured: unmeasured}
 		if d := Advise(time.Unix(1, 0), []Bolt{idle}, nil)["b"]; d.Executors != want {
 			t.Errorf("unmeasured %t: %+v", unmeasured, d)
 		}

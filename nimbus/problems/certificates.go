@@ -33,7 +33,7 @@ func (l check) certificates() {
 	})
 	ends := time.UnixMilli(first.Ends)
 	p := monitor.Problem{
-		Kind: monitor.ProblemCertificateExpiring, Severity: monitor.Warning, Where: monitor.Where{Host: first.Host},
+		Kind: monitor.ProblemCertificateExpiring, Severity: monitor.Warning, Host: first.Host,
 		What: "a certificate on " + first.Host + " expires soon",
 		Why:  fmt.Sprintf("the certificate of %s in %s is valid until %s", first.Subject, first.File, ends.UTC().Format("2006-01-02 15:04 UTC")),
 		Advice: "renew it and replace the file; for a cluster of gust secure, run gust secure renew and install the result; " +

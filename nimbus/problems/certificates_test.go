@@ -16,7 +16,7 @@ import (
 func TestTheCertificatesOfAllMachinesAreOneProblem(t *testing.T) {
 	t.Parallel()
 	on := func(host string, ends int64) problems.Expiry {
-		return problems.Expiry{Host: host, Expiry: monitor.Expiry{File: "/etc/" + host, Subject: "CN=" + host, Ends: ends}}
+		return problems.Expiry{Host: host, File: "/etc/" + host, Subject: "CN=" + host, Ends: ends}
 	}
 	for now, want := range map[int64]monitor.Severity{1000: monitor.Warning, 2500: monitor.Critical} {
 		site := problems.Site{Now: time.UnixMilli(now), Expiries: []problems.Expiry{on("b", 3000), on("a", 2000), on("b", 4000)}}

@@ -38,7 +38,7 @@ func (l check) components(t *Topology) {
 	}
 	for _, c := range t.Crashes {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemChildRestarting, Severity: monitor.Critical, Where: monitor.Where{Component: c.Component, Host: c.Host, Port: c.Port},
+			Kind: monitor.ProblemChildRestarting, Severity: monitor.Critical, Component: c.Component, Host: c.Host, Port: c.Port,
 			What: "the process of " + quoted(c.Component) + " keeps restarting", Why: fmt.Sprintf("%s in a row: %s", count(c.Restarts, "restart"), c.Why),
 			Advice: fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), c.Host, c.Port),
 		})
@@ -120,7 +120,7 @@ func (t *Topology) endedWorker(c *monitor.Component) bool {
 func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
 	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent && !t.endedWorker(c) {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemErrors, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
+			Kind: monitor.ProblemErrors, Severity: monitor.Warning, Component: c.ID, Host: e.Host, Port: e.Port, Since: e.Time,
 			What: noun + " " + c.ID + " reported an error", Why: rootcause.Of(e.Text),
 			Advice: cmp.Or(kryoAdvice(e.Text), fmt.Sprintf("read all of it with storm get-errors %s, or in the worker.log on %s:%d", t.word(), e.Host, e.Port)),
 		})
@@ -136,7 +136,7 @@ func failedPart(c *monitor.Component) float64 {
 
 func (l check) failing(t *Topology, c *monitor.Component, failers []string) {
 	p := monitor.Problem{
-		Kind: monitor.ProblemFailing, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
+		Kind: monitor.ProblemFailing, Severity: monitor.Warning, Component: c.ID,
 		What: fmt.Sprintf("%.0f%% of the tuples of %s %s fail", 100*failedPart(c), c.Kind, c.ID), Advice: "read the errors and logs of the bolts that fail them",
 	}
 	if failedPart(c) >= criticalFail {
@@ -218,7 +218,7 @@ func (l check) overloaded(t *Topology, c *monitor.Component) {
 		why += "; its worker is short of processors"
 	}
 	key := l.keep(t, monitor.Problem{
-		Kind: monitor.ProblemOverloaded, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID}, What: "bolt " + c.ID + " is overloaded",
+		Kind: monitor.ProblemOverloaded, Severity: monitor.Warning, Component: c.ID, What: "bolt " + c.ID + " is overloaded",
 		Why: why, Advice: advice,
 	}, swings)
 	l.tolerate(key, rates.Patience(t.timeout())-rates.ShortestPatience) // With a long timeout, a burst may take a while.

@@ -43,7 +43,7 @@ func (s State) conflict(topology string, where monitor.Where) monitor.Problem {
 func (l check) orphans() {
 	for _, topology := range l.Vanished {
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemStateOrphaned, Severity: monitor.Critical, Where: monitor.Where{Component: topology},
+			Kind: monitor.ProblemStateOrphaned, Severity: monitor.Critical, Component: topology,
 			What:   fmt.Sprintf("topology %s has keyed state, but is missing from the cluster state", topology),
 			Why:    "ZooKeeper has lost its data or was restored from a backup",
 			Advice: "submit it again, or give the state up with: gust state rm " + topology + " --all-machines",

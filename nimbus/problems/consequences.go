@@ -73,7 +73,7 @@ func (o outages) explain(t *Topology, p *monitor.Problem) string {
 			return ofOwnGateway
 		}
 		if i := slices.IndexFunc(t.Borders, func(b Border) bool { return b.Blocked }); i >= 0 {
-			return o.explainWait(t, &monitor.Problem{Where: monitor.Where{Topology: p.Topology, Site: t.Borders[i].Site}})
+			return o.explainWait(t, &monitor.Problem{Topology: p.Topology, Site: t.Borders[i].Site})
 		}
 	}
 	return ""

@@ -32,7 +32,7 @@ func TestACutIsListedBeforeOlderProblemsAndAboveItsConsequences(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Borders: []monitor.BorderStream{
+			flow := &monitor.Flow{ID: "t", Borders: []monitor.BorderStream{
 				{FromSite: "eu", ToSite: "hq", From: "s", To: "w", OldestMillis: 60_000},
 				{FromSite: "eu", ToSite: "hq", From: "s", To: "slow", OldestMillis: 600_000},
 			}}

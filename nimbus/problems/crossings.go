@@ -17,7 +17,7 @@ const crossingPatience = 10 * time.Second
 
 func (l check) crossing(t *Topology, c *monitor.Crossing) {
 	edge := fmt.Sprintf("the edge from site %s to %q in site %s", c.From, c.Operator, c.To)
-	p := monitor.Problem{Where: monitor.Where{Component: c.Outbox}, Severity: monitor.Warning}
+	p := monitor.Problem{Component: c.Outbox, Severity: monitor.Warning}
 	switch {
 	case c.State == monitor.CrossingHalted:
 		p.Kind = monitor.ProblemEdgeHalted

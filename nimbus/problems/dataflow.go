@@ -91,7 +91,7 @@ func (l check) checkpoints(t *Topology, r *monitor.Replica, replicated bool) {
 func (l check) unreachableSource(t *Topology, s *monitor.Stage) {
 	if s.Unreachable > 0 {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemSourceUnreachable, Severity: monitor.Critical, Where: monitor.Where{Component: s.ID}, What: "source " + s.ID + " cannot reach its input",
+			Kind: monitor.ProblemSourceUnreachable, Severity: monitor.Critical, Component: s.ID, What: "source " + s.ID + " cannot reach its input",
 			Why:    fmt.Sprintf("there is no answer for %d of its %d splits, so its backlog is unknown", s.Unreachable, s.Splits),
 			Advice: "check the system that it reads from, and the network; the stage's error has the cause",
 		})
@@ -114,7 +114,7 @@ func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 		why = "all cores of a worker are busy, and this stage takes the largest share of them; a further worker needs another machine"
 	}
 	l.keep(t, monitor.Problem{
-		Kind: monitor.ProblemOverloaded, Severity: monitor.Warning, Where: monitor.Where{Component: s.ID}, What: "stage " + s.ID + " is overloaded",
+		Kind: monitor.ProblemOverloaded, Severity: monitor.Warning, Component: s.ID, What: "stage " + s.ID + " is overloaded",
 		Why: why, Advice: advice,
 	}, swings)
 }

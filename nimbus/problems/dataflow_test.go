@@ -43,12 +43,12 @@ func TestProblemsOfDataflows(t *testing.T) {
 		},
 		"back-pressure": {replicas: replicas{replica(1, monitor.Running, 0)}, bottlenecks: true, want: "warning: stage count is overloaded"},
 	} {
-		count := monitor.Component{ID: "count", Kind: monitor.Bolt, Rates: monitor.Rates{Capacity: 1}, BackPressure: true}
+		count := monitor.Component{ID: "count", Kind: monitor.Bolt, Capacity: 1, BackPressure: true}
 		if c.erred {
 			count.Error = &monitor.Fault{Time: now.UnixMilli(), Text: "boom"}
 		}
 		flow := &monitor.Flow{
-			Topology: monitor.Topology{ID: "t-1"}, Components: []monitor.Component{count},
+			ID: "t-1", Components: []monitor.Component{count},
 			Dataflow: &monitor.Dataflow{Replicas: c.replicas, Stages: []monitor.Stage{{ID: "count", Busy: 1, Bottleneck: c.bottlenecks}}},
 		}
 		var got []string
@@ -64,7 +64,7 @@ func TestProblemsOfDataflows(t *testing.T) {
 func TestADataflowIsNotAdvisedToRunOnJava(t *testing.T) {
 	t.Parallel()
 	found := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
-		Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t-1"}, Dataflow: &monitor.Dataflow{}}, Unsupported: []string{"a.key"},
+		Flow: &monitor.Flow{ID: "t-1", Dataflow: &monitor.Dataflow{}}, Unsupported: []string{"a.key"},
 	}}})
 	if len(found) != 1 || found[0].Why != "dataflows do not support a.key" || found[0].Severity != monitor.Notice {
 		t.Errorf("the problems are %+v", found)
@@ -74,7 +74,7 @@ func TestADataflowIsNotAdvisedToRunOnJava(t *testing.T) {
 func TestADataflowWithoutReplicasIsOneProblem(t *testing.T) {
 	t.Parallel()
 	found := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
-		Flow:   &monitor.Flow{Topology: monitor.Topology{ID: "t-1"}, Dataflow: &monitor.Dataflow{}},
+		Flow:   &monitor.Flow{ID: "t-1", Dataflow: &monitor.Dataflow{}},
 		States: []problems.State{{Component: "in", Bare: 4, Wanted: 1}, {Component: "count", Bare: 32, Wanted: 1}},
 	}}})
 	if len(found) != 1 || found[0].What != "the keyed state of 36 tasks of the dataflow has no replica" || found[0].Severity != monitor.Notice {

@@ -20,7 +20,7 @@ func (l check) duplicates() {
 			severity = monitor.Critical
 		}
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemDaemonDuplicate, Severity: severity, Where: monitor.Where{Host: d.Host}, Key: d.Kind + "/" + d.Host,
+			Kind: monitor.ProblemDaemonDuplicate, Severity: severity, Host: d.Host, Key: d.Kind + "/" + d.Host,
 			What: "a " + d.Kind + " on " + d.Host + " refuses to run", Why: d.Why, Advice: d.Remedy,
 		})
 	}

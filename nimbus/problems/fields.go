@@ -30,7 +30,7 @@ type FieldNotice struct {
 func (l check) fieldNotices(t *Topology) {
 	loops := slices.ContainsFunc(t.Workers, func(w Worker) bool { return len(w.Restarts) >= monitor.CrashLoop })
 	for _, n := range t.FieldNotices {
-		p := monitor.Problem{Where: monitor.Where{Component: n.Component}, Since: n.Time.UnixMilli()}
+		p := monitor.Problem{Component: n.Component, Since: n.Time.UnixMilli()}
 		why, advice, _ := strings.Cut(n.Text, ". ")
 		switch {
 		case n.Large:
@@ -74,7 +74,7 @@ func (l check) commitBound(t *Topology) {
 		id := t.Flow.Components[i].ID
 		if share := t.CommitBound[id]; share >= limiting {
 			l.keep(t, monitor.Problem{
-				Kind: monitor.ProblemCommitBound, Severity: monitor.Notice, Where: monitor.Where{Component: id},
+				Kind: monitor.ProblemCommitBound, Severity: monitor.Notice, Component: id,
 				What: "the commits of the kept fields of " + quoted(id) + " limit the rate",
 				Why:  fmt.Sprintf("for %.0f%% of the time, tuples that only wait for a commit use up topology.max.spout.pending", 100*min(share, 1)),
 				Advice: fmt.Sprintf("if the spouts can keep more tuples in memory, update the topology with %s set to %d or more",

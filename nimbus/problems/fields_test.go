@@ -27,7 +27,7 @@ func TestRestoredStateIsSuspectOnlyWhileItsWorkerKeepsRestarting(t *testing.T) {
 		{3, time.Hour, []string{"state-growing", "state-inexact", "worker-restarting"}},
 	} {
 		topology := problems.Topology{
-			Flow:    &monitor.Flow{Topology: monitor.Topology{ID: "t"}},
+			Flow:    &monitor.Flow{ID: "t"},
 			Workers: []problems.Worker{{Host: "h", Port: 1, Restarts: slices.Repeat([]time.Time{now}, c.restarts)}},
 			FieldNotices: []problems.FieldNotice{
 				{Component: "count", Text: "It is so. Do this.", Time: now.Add(-c.age)},
@@ -55,7 +55,7 @@ func TestCommitsLimitTheRateUnlessABoltIsBusy(t *testing.T) {
 		components := []monitor.Component{{ID: "count"}, {ID: "sink"}}
 		components[1].Capacity = c.capacity
 		topology := problems.Topology{
-			Flow:        &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Components: components},
+			Flow:        &monitor.Flow{ID: "t", Components: components},
 			CommitBound: map[string]float64{"count": c.share},
 		}
 		found := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(10_000, 0), Topologies: []problems.Topology{topology}})

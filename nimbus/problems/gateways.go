@@ -36,7 +36,7 @@ func isFilling(b multisite.Buffer) bool {
 func (l check) buffer(t *Topology, m *MemberSite, b multisite.Buffer) {
 	name := fmt.Sprintf("the buffer in site %s for %s in site %s", m.Site, quoted(b.Bolt), b.Site)
 	p := monitor.Problem{
-		Severity: monitor.Critical, Where: monitor.Where{Site: b.Site, Component: b.Bolt}, Key: m.Site,
+		Severity: monitor.Critical, Site: b.Site, Component: b.Bolt, Key: m.Site,
 		Why:    fmt.Sprintf("it has %.1f of %.1f MB", float64(b.Counted)/1e6, float64(b.Limit)/1e6),
 		Advice: "check the link with gust site ls; if it is up, give the bolt more executors; gust.gateway.buffer.mb in site " + m.Site + " sets the size",
 	}
@@ -66,7 +66,7 @@ func (l check) unorderedBacklog(t *Topology, m *MemberSite, i multisite.Incident
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemBorderOrder, Severity: monitor.Notice, Where: monitor.Where{Site: m.Site, Component: i.Bolt}, Since: i.At,
+		Kind: monitor.ProblemBorderOrder, Severity: monitor.Notice, Site: m.Site, Component: i.Bolt, Since: i.At,
 		What: fmt.Sprintf("%s in site %s has got a backlog out of order", quoted(i.Bolt), m.Site),
 		Why:  "the tuples of another site waited during an outage, while the other input went on",
 		Advice: "if this bolt, or one behind it, keeps windows by its tuples' timestamps, list that bolt in gust.topology.border.ordered " +
@@ -80,7 +80,7 @@ func (l check) repeats(t *Topology, m *MemberSite, i multisite.Incident) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemBorderRepeats, Severity: monitor.Warning, Where: monitor.Where{Site: m.Site, Component: i.Bolt}, Since: i.At,
+		Kind: monitor.ProblemBorderRepeats, Severity: monitor.Warning, Site: m.Site, Component: i.Bolt, Since: i.At,
 		What: fmt.Sprintf("%s in site %s may have got tuples twice at %s", quoted(i.Bolt), m.Site, at.UTC().Format("15:04:05 UTC")),
 		Why:  "a gateway has restarted, and a worker without the fast path cannot say which tuples it still holds, so all unacked ones were repeated",
 		Advice: "check the results around that time; in site " + m.Site + ", gust explain " + t.word() +

@@ -15,7 +15,7 @@ func (l check) lateTuples(t *Topology, c *monitor.Component) {
 		return
 	}
 	p := monitor.Problem{
-		Kind: monitor.ProblemLateTuples, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
+		Kind: monitor.ProblemLateTuples, Severity: monitor.Warning, Component: c.ID,
 		What: "the window " + quoted(c.ID) + " drops late tuples",
 		Why:  "it has acked and left out " + count(int(c.Late), "tuple") + " whose timestamps were older than its lag allows",
 		Advice: "raise its lag (withLag), or let a bolt read its late tuples (withLateTupleStream); " +

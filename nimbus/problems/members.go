@@ -60,7 +60,7 @@ func (l check) unreachableMember(t *Topology, m *MemberSite) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemMemberAway, Severity: monitor.Warning, Where: monitor.Where{Site: m.Site}, Since: l.Away[i].Since.UnixMilli(),
+		Kind: monitor.ProblemMemberAway, Severity: monitor.Warning, Site: m.Site, Since: l.Away[i].Since.UnixMilli(),
 		What: "site " + m.Site + ", which runs a part of the topology, is unreachable",
 		Why:  cmp.Or(l.Away[i].Why, "it does not answer") + "; the state of its workers is unknown",
 		Advice: "check its gateway and the network path to it (gust site ls); if it is lost, " +
@@ -73,7 +73,7 @@ func (l check) memberFault(t *Topology, m *MemberSite, f multisite.Fault) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemMemberWorker, Severity: monitor.Critical, Where: monitor.Where{Site: m.Site}, Key: fmt.Sprintf("%s/%s/%d", f.Kind, f.Host, f.Port),
+		Kind: monitor.ProblemMemberWorker, Severity: monitor.Critical, Site: m.Site, Key: fmt.Sprintf("%s/%s/%d", f.Kind, f.Host, f.Port),
 		What: "in site " + m.Site + ", " + f.What, Why: f.Why, Advice: "in site " + m.Site + ", " + f.Advice,
 	})
 }
@@ -125,7 +125,7 @@ func (l check) source(t *Topology, m *MemberSite, s multisite.Source) {
 
 func (l check) disorder(t *Topology, d multisite.Disorder) {
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemWindowOrder, Severity: monitor.Notice, Where: monitor.Where{Component: d.Window}, Key: d.Cause,
+		Kind: monitor.ProblemWindowOrder, Severity: monitor.Notice, Component: d.Window, Key: d.Cause,
 		What: d.What(), Why: d.Why, Advice: d.Advice,
 	})
 }
@@ -136,7 +136,7 @@ func (l check) backlog(t *Topology, s monitor.BorderStream) {
 		return
 	}
 	p := monitor.Problem{
-		Kind: monitor.ProblemBorderBacklog, Severity: monitor.Warning, Where: monitor.Where{Site: s.ToSite, Component: s.To}, Key: s.FromSite + "/" + s.From + "/" + s.Stream,
+		Kind: monitor.ProblemBorderBacklog, Severity: monitor.Warning, Site: s.ToSite, Component: s.To, Key: s.FromSite + "/" + s.From + "/" + s.Stream,
 		Since:  l.Now.Add(-age).UnixMilli(),
 		What:   fmt.Sprintf("tuples of %s wait in site %s for %s in site %s", quoted(s.From), s.FromSite, quoted(s.To), s.ToSite),
 		Why:    fmt.Sprintf("the oldest tuple of the stream %s has waited for %v", s.Stream, age.Round(time.Second)),

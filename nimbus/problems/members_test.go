@@ -19,7 +19,7 @@ func TestTheHomeListsWhatIsWrongInOtherSites(t *testing.T) {
 	inHQ := func(s multisite.Source) []problems.MemberSite {
 		s.Window = "w"
 		s.Site = "us"
-		return []problems.MemberSite{{Site: "hq", Condition: multisite.Condition{Sources: []multisite.Source{s}}}}
+		return []problems.MemberSite{{Site: "hq", Sources: []multisite.Source{s}}}
 	}
 	inUS := func(c multisite.Condition) []problems.MemberSite {
 		return []problems.MemberSite{{Site: "us", Condition: c}}
@@ -32,7 +32,7 @@ func TestTheHomeListsWhatIsWrongInOtherSites(t *testing.T) {
 	backlog := func(millis int64) []monitor.BorderStream {
 		return []monitor.BorderStream{{FromSite: "eu", ToSite: "hq", From: "s", Stream: "default", To: "w", OldestMillis: millis}}
 	}
-	failing := monitor.Component{ID: "s", Kind: monitor.Spout, Rates: monitor.Rates{Acked: 50, Failed: 50}}
+	failing := monitor.Component{ID: "s", Kind: monitor.Spout, Acked: 50, Failed: 50}
 	for name, c := range map[string]struct {
 		members []problems.MemberSite
 		borders []monitor.BorderStream
@@ -76,7 +76,7 @@ func TestTheHomeListsWhatIsWrongInOtherSites(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Borders: c.borders, Components: []monitor.Component{c.bolt}, Recovery: c.links}
+			flow := &monitor.Flow{ID: "t", Borders: c.borders, Components: []monitor.Component{c.bolt}, Recovery: c.links}
 			site := problems.Site{Now: now, Away: []problems.UnreachableSite{{Site: "mars"}}, Topologies: []problems.Topology{{Flow: flow, Members: c.members}}}
 			var kinds, causes []string
 			for _, p := range new(problems.Watch).Poll(&site) {

@@ -91,7 +91,7 @@ func (l check) drains() {
 			continue
 		}
 		p := monitor.Problem{
-			Kind: monitor.ProblemDrained, Severity: monitor.Notice, Where: monitor.Where{Supervisor: d.Host, Host: d.Host}, Since: d.Since.UnixMilli(),
+			Kind: monitor.ProblemDrained, Severity: monitor.Notice, Supervisor: d.Host, Host: d.Host, Since: d.Since.UnixMilli(),
 			What: d.Host + " is being drained", Why: cmp.Or(d.By, "an operator") + " has drained it, so it gets no work and its slots do not count",
 			Advice: "gust drain shows what is left on it; to bring it back: gust drain " + d.Host + " --undo",
 		}
@@ -116,7 +116,7 @@ func (l check) clocks() {
 		direction = "behind"
 	}
 	p := monitor.Problem{
-		Kind: monitor.ProblemClockSkew, Severity: monitor.Warning, Where: monitor.Where{Host: worst.Host}, What: "the clock on " + worst.Host + " differs from that of Nimbus",
+		Kind: monitor.ProblemClockSkew, Severity: monitor.Warning, Host: worst.Host, What: "the clock on " + worst.Host + " differs from that of Nimbus",
 		Why:    fmt.Sprintf("it is %v %s it, which shifts the times of logs, errors and windows", worst.Ahead.Abs().Round(time.Second), direction),
 		Advice: "synchronize the clocks of both machines with NTP",
 	}

@@ -19,7 +19,7 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(100_000, 0)
 	one := func(topology problems.Topology, errors ...string) []problems.Topology {
-		topology.Flow = &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1", Name: "words"}}
+		topology.Flow = &monitor.Flow{ID: "words-1-1", Name: "words"}
 		for _, text := range errors {
 			fault := &monitor.Fault{Time: now.UnixMilli(), Host: "h", Port: 1, Text: text}
 			topology.Flow.Components = append(topology.Flow.Components, monitor.Component{ID: text[:1], Kind: monitor.Bolt, Error: fault})
@@ -89,8 +89,10 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 
 func TestAdviceThatWouldFailIsLeftOut(t *testing.T) {
 	t.Parallel()
-	bolt := monitor.Component{ID: "split it", Kind: monitor.Bolt, Executors: 1, Tasks: 2, BackPressure: true}
-	bolt.Capacity = 1
+	bolt := monitor.Component{
+		ID: "split it", Kind: monitor.Bolt, Executors: 1, Tasks: 2, BackPressure: true,
+		Capacity: 1,
+	}
 	failed := []update.Version{{Number: 1, Status: update.Replaced}, {Number: 2, Status: update.Failed}, {Number: 3, Restores: 1, Status: update.Failed}}
 	for _, c := range []struct {
 		topology problems.Topology
@@ -100,7 +102,7 @@ func TestAdviceThatWouldFailIsLeftOut(t *testing.T) {
 		{problems.Topology{Unscalable: []string{bolt.ID}}, "storm rebalance words -e 'split it'=2"},
 		{problems.Topology{Versions: failed}, "as an update"},
 	} {
-		c.topology.Flow = &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1", Name: "words", Status: "ACTIVE"}, Components: []monitor.Component{bolt}}
+		c.topology.Flow = &monitor.Flow{ID: "words-1-1", Name: "words", Status: "ACTIVE", Components: []monitor.Component{bolt}}
 		var watch problems.Watch
 		var list []monitor.Problem
 		for second := range int64(60) {

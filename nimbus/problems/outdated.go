@@ -22,7 +22,7 @@ func (l check) outdatedBlobs(t *Topology) {
 			where += " and " + count(others, "other machine")
 		}
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemBlobOutdated, Severity: monitor.Warning, Where: monitor.Where{Host: b.Host}, Key: b.Key,
+			Kind: monitor.ProblemBlobOutdated, Severity: monitor.Warning, Host: b.Host, Key: b.Key,
 			What: "the workers on " + where + " still have an old version of blob " + b.Key, Why: b.Why,
 			Advice: "the supervisors keep trying; if the new version is damaged, upload " + termtext.ShellWord(b.Key) + " again, because no new worker can start with it",
 		})

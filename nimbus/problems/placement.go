@@ -49,7 +49,7 @@ type Absence struct {
 func (l check) placement(t *Topology) {
 	for _, s := range t.Placement.DividedSpouts {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemSpoutDivided, Severity: monitor.Notice, Where: monitor.Where{Component: s.Component},
+			Kind: monitor.ProblemSpoutDivided, Severity: monitor.Notice, Component: s.Component,
 			What: fmt.Sprintf("the tasks of the spout %q are divided among the sites %s", s.Component, strings.Join(s.Sites, ", ")),
 			Why:  "the sites share the partitions of one source; if each site has a source of its own, a part of each is never read",
 			Advice: "to read all of each site's source, list the spout in " + config.GustTopologyRegional +
@@ -58,7 +58,7 @@ func (l check) placement(t *Topology) {
 	}
 	for _, s := range t.Placement.Shuffles {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemShuffleCrosses, Severity: monitor.Notice, Where: monitor.Where{Component: s.To.Component}, Key: s.From.Component,
+			Kind: monitor.ProblemShuffleCrosses, Severity: monitor.Notice, Component: s.To.Component, Key: s.From.Component,
 			What: fmt.Sprintf("the shuffle from %q to %q crosses between sites", s.From.Component, s.To.Component),
 			Why: fmt.Sprintf("a tuple from %s can go to any task in %s, also if its own site has one",
 				strings.Join(s.From.Sites, " or "), strings.Join(s.To.Sites, " or ")),
@@ -67,7 +67,7 @@ func (l check) placement(t *Topology) {
 	}
 	for _, s := range t.Placement.SharedSources {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemSourceShared, Severity: monitor.Critical, Where: monitor.Where{Component: s.Component},
+			Kind: monitor.ProblemSourceShared, Severity: monitor.Critical, Component: s.Component,
 			What: fmt.Sprintf("the regions of the spout %q read the same records, which therefore count twice or more", s.Component),
 			Why:  fmt.Sprintf("the sites %s read %s of the same Kafka cluster", strings.Join(s.Sites, ", "), quoted(s.Topics...)),
 			Advice: fmt.Sprintf("give each region its own brokers with %s in %s, or remove the spout from %s so that the sites share the partitions",
@@ -76,7 +76,7 @@ func (l check) placement(t *Topology) {
 	}
 	for _, id := range t.Placement.Unreplicated {
 		l.add(t, monitor.Problem{
-			Kind: monitor.ProblemStateRegional, Severity: monitor.Warning, Where: monitor.Where{Component: id},
+			Kind: monitor.ProblemStateRegional, Severity: monitor.Warning, Component: id,
 			What:   fmt.Sprintf("the keyed state of %q is not replicated to the standby site", id),
 			Why:    config.GustStateStandby + " is set, but the state of a regional component stays in its site",
 			Advice: "back that state up in each region; see docs/operate/backup.md",
@@ -93,7 +93,7 @@ func (t *Topology) absence(a Absence) monitor.Problem {
 		when += ", and in site " + t.Placement.Home
 	}
 	return monitor.Problem{
-		Kind: monitor.ProblemTasksDisplaced, Severity: monitor.Warning, Where: monitor.Where{Site: a.From, Component: a.Component}, Key: a.To,
+		Kind: monitor.ProblemTasksDisplaced, Severity: monitor.Warning, Site: a.From, Component: a.Component, Key: a.To,
 		What: fmt.Sprintf("a failover has left %s of %q away from site %s", count(a.Tasks, "task"), a.Component, a.From),
 		Why:  fmt.Sprintf("site %s has taken over, and tasks do not return by themselves; a source that only site %s has is not read meanwhile", a.To, a.From),
 		Advice: fmt.Sprintf("%s, run: gust slide %s %s --tasks %d --to %s",

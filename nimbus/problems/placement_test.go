@@ -14,7 +14,7 @@ func TestAPlacementSaysWhatItMeans(t *testing.T) {
 	t.Parallel()
 	spout := problems.Spread{Component: "kafka", Sites: []string{"eu", "us"}}
 	found := new(problems.Watch).Poll(&problems.Site{Topologies: []problems.Topology{{
-		Flow:      &monitor.Flow{Topology: monitor.Topology{ID: "t"}},
+		Flow:      &monitor.Flow{ID: "t"},
 		Disorders: []multisite.Disorder{{Window: "totals", Cause: "parallel"}},
 		Placement: problems.Placement{
 			DividedSpouts: []problems.Spread{spout},

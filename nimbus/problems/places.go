@@ -32,7 +32,7 @@ func (l check) site() {
 	l.ensemble()
 	for _, s := range l.Lost {
 		p := monitor.Problem{
-			Kind: monitor.ProblemSupervisorLost, Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
+			Kind: monitor.ProblemSupervisorLost, Severity: monitor.Warning, Supervisor: s.ID, Host: s.Host, Since: s.Since.UnixMilli(),
 			What: "the supervisor on " + cmp.Or(s.Host, s.ID) + " is lost", Why: "it gives no sign of life; no work is left on it",
 			Advice: "check the machine and its network, and start the supervisor again",
 		}
@@ -43,7 +43,7 @@ func (l check) site() {
 	}
 	for _, s := range l.Silent {
 		p := monitor.Problem{
-			Kind: monitor.ProblemSupervisorDown, Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
+			Kind: monitor.ProblemSupervisorDown, Severity: monitor.Warning, Supervisor: s.ID, Host: s.Host, Since: s.Since.UnixMilli(),
 			What:   "the supervisor on " + cmp.Or(s.Host, s.ID) + " is down",
 			Why:    "its workers still run, but nothing restarts or stops them, and their keyed state is not served",
 			Advice: "read its log, and start the supervisor again; it adopts the workers",
@@ -57,14 +57,14 @@ func (l check) site() {
 	}
 	for _, s := range l.Full {
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemStateFull, Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
+			Kind: monitor.ProblemStateFull, Severity: monitor.Critical, Supervisor: s.Supervisor, Host: s.Host,
 			What: "there is no room for keyed state on " + s.Host, Why: s.Why,
 			Advice: l.roomAdvice(s),
 		})
 	}
 	for _, s := range l.Unlimited {
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemLimitsUnenforced, Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
+			Kind: monitor.ProblemLimitsUnenforced, Severity: monitor.Critical, Supervisor: s.Supervisor, Host: s.Host,
 			What: "the resource limits of workers on " + s.Host + " are not enforced", Why: s.Why,
 			Advice: "give the supervisor control groups that it may write to, and restart its workers; see docs/operate/resource-limits.md",
 		})
@@ -87,7 +87,7 @@ func (l check) site() {
 	}
 	for _, site := range slices.Sorted(maps.Keys(l.UnacceptedSites)) {
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemSiteUnaccepted, Severity: monitor.Warning, Where: monitor.Where{Site: site},
+			Kind: monitor.ProblemSiteUnaccepted, Severity: monitor.Warning, Site: site,
 			What: "site " + site + " gets nothing, although it is " + l.UnacceptedSites[site], Why: "no operator of this site has accepted its key",
 			Advice: "get the fingerprint that its operator sees, and run gust site accept " + site + " FINGERPRINT",
 		})
@@ -97,7 +97,7 @@ func (l check) site() {
 
 func (s UnreachableSite) problem() monitor.Problem {
 	p := monitor.Problem{
-		Kind: monitor.ProblemSiteAway, Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
+		Kind: monitor.ProblemSiteAway, Severity: monitor.Warning, Site: s.Site, Since: s.Since.UnixMilli(),
 		What: "site " + s.Site + " is unreachable", Why: cmp.Or(s.Why, "it does not answer"),
 		Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
 	}
@@ -132,7 +132,7 @@ func (l check) gateways() {
 	}
 	for _, h := range l.SoleHolders {
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemGatewayData, Severity: monitor.Warning, Where: monitor.Where{Host: h.Host}, Key: h.Host,
+			Kind: monitor.ProblemGatewayData, Severity: monitor.Warning, Host: h.Host, Key: h.Host,
 			What: h.Data + " may exist only on the gateway on " + h.Host, Why: cmp.Or(h.Why, "it has not handed them over to the active gateway"),
 			Advice: "keep its disk, and run that gateway until this problem ends; if the disk is lost, give that data up with gust site forget " + h.Host,
 		})
@@ -236,7 +236,7 @@ func (l check) topology(t *Topology) {
 func (l check) worker(t *Topology, w *Worker) {
 	name := fmt.Sprintf("the worker on %s:%d", w.Host, w.Port)
 	p := monitor.Problem{
-		Kind: monitor.ProblemWorkerDead, Severity: monitor.Critical, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
+		Kind: monitor.ProblemWorkerDead, Severity: monitor.Critical, Supervisor: w.Supervisor, Host: w.Host, Port: w.Port,
 		Since: l.Now.Add(-w.Silence).UnixMilli(), What: name + " is dead", Advice: "read its worker.log and the supervisor's log",
 	}
 	switch waited := l.Now.Sub(w.Placed); {
@@ -298,7 +298,7 @@ func (w *Worker) keepsRestarting(now time.Time) bool {
 func (l check) restarts(t *Topology, w *Worker, name string) {
 	n := len(w.Restarts)
 	p := monitor.Problem{
-		Kind: monitor.ProblemWorkerRestarting, Severity: monitor.Warning, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
+		Kind: monitor.ProblemWorkerRestarting, Severity: monitor.Warning, Supervisor: w.Supervisor, Host: w.Host, Port: w.Port,
 		Since: w.Restarts[0].UnixMilli(), What: name + " was restarted", Advice: "read the end of its worker.log and worker.log.err",
 		Why: fmt.Sprintf("%s within ten minutes, the last %v ago", count(n, "restart"), l.Now.Sub(w.Restarts[n-1]).Round(time.Second)),
 	}
@@ -328,7 +328,7 @@ func (l check) restarts(t *Topology, w *Worker, name string) {
 
 func (l check) border(t *Topology, b Border) {
 	p := monitor.Problem{
-		Kind: monitor.ProblemBorderBlocked, Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
+		Kind: monitor.ProblemBorderBlocked, Severity: monitor.Warning, Site: b.Site, What: "no tuples pass to site " + b.Site,
 		Why: fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
 		Advice: fmt.Sprintf("see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide %s --from %s --to SITE",
 			t.word(), b.Site),
@@ -353,7 +353,7 @@ func (l check) leftovers(t *Topology, b Border) {
 		return
 	}
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemBorderLeftovers, Severity: monitor.Warning, Where: monitor.Where{Site: b.Site},
+		Kind: monitor.ProblemBorderLeftovers, Severity: monitor.Warning, Site: b.Site,
 		What: "acked tuples of an earlier version wait on the gateway's disk",
 		Why:  fmt.Sprintf("%d bytes fit no input of this version, because a bolt, a stream, its fields or a grouping has changed", b.Leftovers),
 		Advice: "update to a version that has that input again; to give them up, stop the gateway and delete the directory in gateway/ " +
@@ -381,7 +381,7 @@ func stuckCycle(f *monitor.Flow, b Border) (cycle []string) {
 
 func (l check) shedding(t *Topology, b Border) {
 	l.keep(t, monitor.Problem{
-		Kind: monitor.ProblemBorderShedding, Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are dropped at the border to site " + b.Site,
+		Kind: monitor.ProblemBorderShedding, Severity: monitor.Warning, Site: b.Site, What: "tuples are dropped at the border to site " + b.Site,
 		Why:    fmt.Sprintf("%d so far were shed for lack of room or kept failing, as the topology's conf allows", b.GivenUp),
 		Advice: "gust site ls names the streams; give the site that takes them more workers or a faster link",
 	}, bursts)

@@ -25,7 +25,7 @@ type PluginFault struct {
 func (l check) plugins() {
 	for _, f := range l.Plugins {
 		p := monitor.Problem{
-			Kind: monitor.ProblemPluginFailed, Severity: monitor.Warning, Where: monitor.Where{Component: f.Service}, Since: f.Since.UnixMilli(),
+			Kind: monitor.ProblemPluginFailed, Severity: monitor.Warning, Component: f.Service, Since: f.Since.UnixMilli(),
 			What: f.What, Why: f.Why, Advice: "read the plug-in's output in Nimbus's log; running workers are not affected",
 		}
 		if f.Topology != "" {

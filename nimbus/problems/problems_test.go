@@ -20,7 +20,7 @@ import (
 func TestAWorkerThatWaitsForItsDependenciesIsNotCalledDead(t *testing.T) {
 	t.Parallel()
 	worker := problems.Worker{Supervisor: "s", Host: "h", Port: 1, Placed: time.Unix(10, 0), Silence: 90 * time.Second, Dead: true, Preparing: true}
-	topology := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t"}}, Workers: []problems.Worker{worker}}
+	topology := problems.Topology{Flow: &monitor.Flow{ID: "t"}, Workers: []problems.Worker{worker}}
 	list := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(100, 0), Topologies: []problems.Topology{topology}})
 	if len(list) != 1 || list[0].Kind != "installing" || list[0].Severity != monitor.Notice {
 		t.Errorf("%+v", list)
@@ -53,11 +53,11 @@ func TestLooks(t *testing.T) {
 
 func TestOneTopologyDoesNotFillTheList(t *testing.T) {
 	t.Parallel()
-	many := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "many"}}}
+	many := problems.Topology{Flow: &monitor.Flow{ID: "many"}}
 	for port := range int32(500) {
 		many.Workers = append(many.Workers, problems.Worker{Supervisor: "s", Port: port + 1, Lost: true})
 	}
-	other := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "other"}}, Cramped: true}
+	other := problems.Topology{Flow: &monitor.Flow{ID: "other"}, Cramped: true}
 	list := new(problems.Watch).Poll(&problems.Site{Now: time.Unix(1, 0), Topologies: []problems.Topology{many, other}})
 	if len(list) != 51 || list[50].Topology != "other" {
 		t.Errorf("%d problems, the last is %+v", len(list), list[len(list)-1])
@@ -81,7 +81,7 @@ func TestAnOverloadedBoltIsOfferedMoreTasksOnlyIfTheyHelp(t *testing.T) {
 	} {
 		bolt := monitor.Component{ID: "b", Kind: monitor.Bolt, Executors: 1, Tasks: c.tasks}
 		bolt.Capacity, bolt.BackPressure = 1, true
-		flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Edges: c.edges, Components: []monitor.Component{bolt}}
+		flow := &monitor.Flow{ID: "t", Edges: c.edges, Components: []monitor.Component{bolt}}
 		list := new(problems.Watch).Poll(&problems.Site{Topologies: []problems.Topology{{Flow: flow}}})
 		if len(list) != 1 || !strings.Contains(list[0].Advice, c.want) {
 			t.Errorf("want %q for %+v: %+v", c.want, c.edges, list)
@@ -105,7 +105,7 @@ func TestStallsAndDeadlocksNameTheirCause(t *testing.T) {
 		{[]monitor.Edge{line[1], back}, full, nil, "border-deadlock/t/us"},
 		{[]monitor.Edge{{From: "a", To: "b", CrossesSites: true, Rate: 5}, back}, full, nil, "border-blocked/t/us"},
 	} {
-		flow := &monitor.Flow{Topology: monitor.Topology{ID: "t"}, Edges: c.edges, Components: []monitor.Component{
+		flow := &monitor.Flow{ID: "t", Edges: c.edges, Components: []monitor.Component{
 			{ID: "spout", Kind: monitor.Spout}, {ID: "a", Sites: []string{"eu"}}, {ID: "b", Sites: []string{"us"}},
 		}}
 		list := new(problems.Watch).Poll(&problems.Site{Topologies: []problems.Topology{{Flow: flow, Borders: c.borders, Stalls: c.stalls}}})

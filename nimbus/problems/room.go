@@ -105,7 +105,7 @@ func (l check) lowSpace() {
 	}
 	fullest := volumes[0]
 	p := monitor.Problem{
-		Kind: monitor.ProblemSpaceLow, Severity: monitor.Warning, Where: monitor.Where{Host: fullest.Host},
+		Kind: monitor.ProblemSpaceLow, Severity: monitor.Warning, Host: fullest.Host,
 		What:   fmt.Sprintf("%s is %d %% used", fullest.name(), int(fullest.percent())),
 		Why:    fmt.Sprintf("%s of %s are free, and %s", termtext.Bytes(fullest.Free), termtext.Bytes(fullest.Size), fullest.trend()),
 		Advice: l.remedy(fullest),
@@ -157,7 +157,7 @@ func (l check) distinctVolumes() []Volume {
 func (l check) stuckDrains() {
 	for _, d := range l.Drains {
 		l.add(nil, monitor.Problem{
-			Kind: monitor.ProblemDrainStuck, Severity: monitor.Warning, Where: monitor.Where{Supervisor: d.Host, Host: d.Host},
+			Kind: monitor.ProblemDrainStuck, Severity: monitor.Warning, Supervisor: d.Host, Host: d.Host,
 			What: "the drain of " + d.Host + " cannot go on", Why: rootcause.Abridged(strings.Join(d.Obstacles, "; "), monitor.LongestWhy),
 			Advice: "add a supervisor or make room on the others, and it continues by itself; or end it with gust drain " + d.Host + " --undo",
 		})

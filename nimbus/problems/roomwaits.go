@@ -28,7 +28,7 @@ func (l check) roomWaits(waited map[string]time.Time) {
 			}
 			waited[t.Flow.ID] = l.Now
 			l.add(t, monitor.Problem{
-				Kind: monitor.ProblemCommitsWaiting, Severity: monitor.Critical, Where: monitor.Where{Supervisor: full.Supervisor, Host: full.Host},
+				Kind: monitor.ProblemCommitsWaiting, Severity: monitor.Critical, Supervisor: full.Supervisor, Host: full.Host,
 				What: "commits wait for room on " + full.Host, Why: full.Why, Advice: l.roomAdvice(full),
 			})
 		}

@@ -28,7 +28,7 @@ func (l check) separations(waited map[string]time.Time) {
 			continue
 		}
 		p := monitor.Problem{
-			Kind: monitor.ProblemWorkersUnreachable, Severity: monitor.Warning, Where: monitor.Where{Host: s.Leaves}, Since: s.Since.UnixMilli(),
+			Kind: monitor.ProblemWorkersUnreachable, Severity: monitor.Warning, Host: s.Leaves, Since: s.Since.UnixMilli(),
 			What: "the workers on " + s.Leaves + " and " + s.Stays + " cannot reach each other",
 			Why:  "their connections get no answer; the one on " + s.Leaves + " moves if another supervisor has a free slot",
 			Advice: "check the network and the firewalls between " + s.Leaves + " and " + s.Stays + " in both directions (supervisor.slots.ports), " +

@@ -96,7 +96,7 @@ func (s *Sick) describe() (what, why, remedy string) {
 // problem returns the problem of a supervisor that holds up no topology.
 func (s *Sick) problem() monitor.Problem {
 	p := monitor.Problem{
-		Kind: monitor.ProblemHostSick, Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host}, Since: s.Since.UnixMilli(),
+		Kind: monitor.ProblemHostSick, Severity: monitor.Warning, Supervisor: s.Supervisor, Host: s.Host, Since: s.Since.UnixMilli(),
 	}
 	p.What, p.Why, p.Advice = s.describe()
 	if s.Aside {
@@ -185,7 +185,7 @@ func (l check) sickHost(s *Sick) {
 
 func (l check) siteWait(t *Topology, w SiteWait) {
 	l.add(t, monitor.Problem{
-		Kind: monitor.ProblemCommitsWaiting, Severity: monitor.Critical, Where: monitor.Where{Site: w.Site}, Since: l.Now.Add(-w.Wait).UnixMilli(),
+		Kind: monitor.ProblemCommitsWaiting, Severity: monitor.Critical, Site: w.Site, Since: l.Now.Add(-w.Wait).UnixMilli(),
 		What: "commits wait for site " + w.Site,
 		Why:  fmt.Sprintf("the replica of its keyed state there has not confirmed a change for %v", w.Wait.Round(time.Second)),
 		Advice: "check the gateways of both sites and the network between them (gust site ls); if site " + w.Site +

@@ -13,10 +13,12 @@ import (
 
 // stalledTopology has the symptoms of waiting commits.
 func stalledTopology(name string) problems.Topology {
-	bolt := monitor.Component{ID: "b", Kind: monitor.Bolt, Executors: 1, Tasks: 1}
-	bolt.Capacity = 1
-	bolt.BackPressure = true
-	flow := &monitor.Flow{Topology: monitor.Topology{ID: name + "-1", Name: name}}
+	bolt := monitor.Component{
+		ID: "b", Kind: monitor.Bolt, Executors: 1, Tasks: 1,
+		Capacity:     1,
+		BackPressure: true,
+	}
+	flow := &monitor.Flow{ID: name + "-1", Name: name}
 	flow.Components = []monitor.Component{{ID: "spout", Kind: monitor.Spout}, bolt}
 	return problems.Topology{Flow: flow, Stalls: []problems.Stall{{Component: "spout"}}}
 }

@@ -69,7 +69,7 @@ func (l check) busy(t *Topology, c *monitor.Component) {
 		return
 	}
 	l.keep(t, monitor.Problem{
-		Kind: monitor.ProblemStalled, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
+		Kind: monitor.ProblemStalled, Severity: monitor.Warning, Component: c.ID,
 		What: "bolt " + c.ID + " is busy, but finishes no tuples", Why: "tuples have waited for it far longer than usual",
 		Advice: "find out what it waits for, and give that a time limit; to go on for now, restart the worker on its page in the web UI",
 	}, swings)
@@ -97,7 +97,7 @@ func (t *Topology) hasOtherCause(stalled string) bool {
 
 func (l check) stalled(t *Topology, c *monitor.Component, s Stall) {
 	p := monitor.Problem{
-		Kind: monitor.ProblemStalled, Severity: monitor.Warning, Where: monitor.Where{Component: c.ID}, Since: l.Now.Add(-s.Wait).UnixMilli(),
+		Kind: monitor.ProblemStalled, Severity: monitor.Warning, Component: c.ID, Since: l.Now.Add(-s.Wait).UnixMilli(),
 		What: "bolt " + c.ID + " does not get to its tuples", Why: fmt.Sprintf("some have waited for it for %v or longer", s.Wait.Round(time.Second)),
 		Advice: "take a stack dump on its worker's page in the web UI to see what a Java or Go bolt waits for, and read the worker.log",
 	}
@@ -157,7 +157,7 @@ func (l check) blockedSpout(t *Topology, spout string, call rates.Call) {
 // ofCall returns the place, the age and the reason of a problem with a call.
 func (l check) ofCall(component string, call rates.Call) monitor.Problem {
 	return monitor.Problem{
-		Where: monitor.Where{Component: component, Host: call.Host, Port: call.Port}, Since: l.Now.Add(-call.Age()).UnixMilli(),
+		Component: component, Host: call.Host, Port: call.Port, Since: l.Now.Add(-call.Age()).UnixMilli(),
 		Why: fmt.Sprintf("the call on %s:%d has taken %v so far, and is at %s", call.Host, call.Port, call.Age(), strings.Join(call.Stack, ", from ")),
 	}
 }

@@ -21,13 +21,13 @@ func spoutAndBolt(bolt monitor.Component) problems.Topology {
 	bolt.ID = "bolt"
 	bolt.Kind = monitor.Bolt
 	return problems.Topology{TimeoutSecs: 300, Flow: &monitor.Flow{
-		Topology: monitor.Topology{ID: "t"}, Edges: []monitor.Edge{{From: "spout", To: "bolt"}},
+		ID: "t", Edges: []monitor.Edge{{From: "spout", To: "bolt"}},
 		Components: []monitor.Component{{ID: "spout", Kind: monitor.Spout}, bolt},
 	}}
 }
 
 func busyBolt() monitor.Component {
-	return monitor.Component{BackPressure: true, Rates: monitor.Rates{Capacity: 1}}
+	return monitor.Component{BackPressure: true, Capacity: 1}
 }
 
 // wantOnly checks that there is one problem and that its text has want, or that there is none if want is "".

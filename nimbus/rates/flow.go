@@ -25,8 +25,10 @@ func hidden(id string) bool {
 
 // Graph returns the components and edges of a topology, without sizes and rates.
 func Graph(t *storm.StormTopology) monitor.Flow {
-	f := monitor.Flow{Components: []monitor.Component{}, Edges: []monitor.Edge{}, Slots: []monitor.Slot{}}
-	f.Rates = unknownRates()
+	f := monitor.Flow{
+		Components: []monitor.Component{}, Edges: []monitor.Edge{}, Slots: []monitor.Slot{},
+		Rates: unknownRates(),
+	}
 	for id, bolt := range t.Bolts {
 		for in, g := range bolt.Common.Inputs {
 			if !hidden(id) && !hidden(in.ComponentId) && !hidden(in.StreamId) {

@@ -203,9 +203,10 @@ func (e executor) next(now *stats.Executor, span int32) executor {
 			return next
 		}
 	}
-	return executor{counts: now.Counts, interval: interval{
-		secs: float64(max(now.RecentSecs(), 0)), sum: now.Counts.Sum(stats.TenMinutes, false), inputs: inputsOf(now.Counts, stats.TenMinutes),
-	}}
+	return executor{
+		counts: now.Counts,
+		secs:   float64(max(now.RecentSecs(), 0)), sum: now.Counts.Sum(stats.TenMinutes, false), inputs: inputsOf(now.Counts, stats.TenMinutes),
+	}
 }
 
 // lacksAcks reports whether unackedFor goes on. added has all counts since the last heartbeat, and taken those of a bolt's inputs.

@@ -180,7 +180,7 @@ func TestHistory(t *testing.T) {
 	h := rates.History{Step: 10 * time.Second}
 	add := func(at int64, emitted float64, silent int) {
 		r := monitor.Rates{Emitted: emitted}
-		h.Add(&monitor.Flow{Topology: monitor.Topology{Rates: r}, Components: []monitor.Component{{ID: "c", Executors: 1, Silent: silent, Rates: r}}}, time.Unix(at, 5e8))
+		h.Add(&monitor.Flow{Rates: r, Components: []monitor.Component{{ID: "c", Executors: 1, Silent: silent, Rates: r}}}, time.Unix(at, 5e8))
 	}
 	expect := func(after int64, want string) {
 		t.Helper()

@@ -104,7 +104,7 @@ func TestEnginesOnOneSlotAreSeparated(t *testing.T) {
 	topology := mixed(1, 4, 2)
 	for _, e := range topology.Executors {
 		topology.Current = append(topology.Current, scheduler.Current{
-			Placement: scheduler.Placement{Executor: e, Slot: scheduler.Slot{Node: "a", Port: 1}}, Alive: true,
+			Executor: e, Slot: scheduler.Slot{Node: "a", Port: 1}, Alive: true,
 		})
 	}
 	out, err := scheduler.Schedule(scheduler.Input{

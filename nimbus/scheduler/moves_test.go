@@ -30,7 +30,7 @@ func TestMigratedExecutorsStayAndSlowSupervisorsAreUsedLast(t *testing.T) {
 				node := nodes[topology.Engines[e]]
 				nodes[topology.Engines[e]] = "b"
 				topology.Current = append(topology.Current, scheduler.Current{
-					Placement: scheduler.Placement{Executor: e, Slot: scheduler.Slot{Node: node, Port: 1}}, Alive: node != c.lost,
+					Executor: e, Slot: scheduler.Slot{Node: node, Port: 1}, Alive: node != c.lost,
 				})
 			}
 			out, err := scheduler.Schedule(scheduler.Input{Topologies: []scheduler.Topology{topology}, Supervisors: []scheduler.Supervisor{

@@ -113,9 +113,10 @@ func mergeStages(reports []*monitor.DataflowGauges) (stages []monitor.StageGauge
 		for i := range g.Stages {
 			part := &g.Stages[i]
 			if i == len(stages) {
-				stages = append(stages, monitor.StageGauge{Inputs: part.Inputs, Stage: monitor.Stage{
-					ID: part.ID, Kind: part.Kind, Operators: part.Operators, Guarantee: part.Guarantee, Timed: part.Timed, Tasks: part.Tasks,
-				}})
+				stages = append(stages, monitor.StageGauge{
+					Inputs: part.Inputs,
+					ID:     part.ID, Kind: part.Kind, Operators: part.Operators, Guarantee: part.Guarantee, Timed: part.Timed, Tasks: part.Tasks,
+				})
 			}
 			if stages[i].ID == part.ID {
 				stages[i].Add(&part.Stage)

@@ -214,8 +214,8 @@ func ofLockFile(file string) (all []component, _ error) {
 	}
 	const dir = "node_modules/"
 	for path, p := range lock.Packages {
-		if at := strings.LastIndex(path, dir); at >= 0 && !p.Dev && !p.DevOptional {
-			all = append(all, library("npm", path[at+len(dir):], p.Version))
+		if _, after, ok := strings.CutLast(path, dir); ok && !p.Dev && !p.DevOptional {
+			all = append(all, library("npm", after, p.Version))
 		}
 	}
 	return all, nil

@@ -105,7 +105,7 @@ func (s *batchServer) open() *client.BatchState {
 	s.t.Helper()
 	cfg := client.Config{Socket: server.MachineConfig{Dir: s.dir}.SocketPath(), Wait: time.Minute, Remote: s.remote}
 	state, err := client.OpenBatches(s.t.Context(), cfg,
-		stateapi.Definition{Name: stateapi.Name{Topology: "flow", Component: "counts"}, Tasks: 1, Shards: 1, Encoder: stateapi.DataflowEncoder})
+		stateapi.Definition{Topology: "flow", Component: "counts", Tasks: 1, Shards: 1, Encoder: stateapi.DataflowEncoder})
 	s.must(err)
 	s.t.Cleanup(func() { _ = state.Close() })
 	return state

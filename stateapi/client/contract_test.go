@@ -52,7 +52,7 @@ func TestContract(t *testing.T) {
 // onlyWritten is a bolt that never reads: what it committed does not stay in its memory.
 func onlyWritten(t *testing.T, b *bed) {
 	t.Helper()
-	s, err := b.Open(stateapi.Definition{Name: stateapi.Name{Topology: "written", Component: "only"}, Tasks: 1, Shards: 32, Encoder: "bytes"})
+	s, err := b.Open(stateapi.Definition{Topology: "written", Component: "only", Tasks: 1, Shards: 32, Encoder: "bytes"})
 	if err != nil {
 		t.Fatal(err)
 	}

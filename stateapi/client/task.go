@@ -82,7 +82,7 @@ func DefinitionOf(ctx *component.Context) (stateapi.Definition, error) {
 	}
 	owner, _ := ctx.Conf["topology.submitter.user"].(string)
 	d := stateapi.Definition{
-		Name:   stateapi.Name{Topology: topology, Owner: owner, Component: ctx.Component},
+		Topology: topology, Owner: owner, Component: ctx.Component,
 		Shards: stateapi.DefaultShards, Encoder: "bytes",
 	}
 	if n, ok := ctx.Conf["gust.state.shards"].(int64); ok && n > 0 {

@@ -14,7 +14,7 @@ import (
 func TestDefinitionOf(t *testing.T) {
 	t.Parallel()
 	want := stateapi.Definition{
-		Name:  stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: 1},
+		Topology: "words", Owner: "ann", Component: "count", Task: 1,
 		Tasks: 3, Shards: 8, Encoder: "bytes",
 	}
 	for first := range int32(4) {

@@ -22,7 +22,7 @@ import (
 
 func expiring(t *testing.T, b *bed) {
 	t.Helper()
-	d := stateapi.Definition{Name: stateapi.Name{Topology: "expiring", Component: "count"}, Tasks: 1, Shards: 32, Encoder: "bytes"}
+	d := stateapi.Definition{Topology: "expiring", Component: "count", Tasks: 1, Shards: 32, Encoder: "bytes"}
 	clock, socket := new(statetest.Clock), filepath.Join(b.dir, "state.sock")
 	core, logs := observer.New(zap.WarnLevel)
 	cfg := client.Config{Socket: socket, TTL: time.Hour, Clock: clock, Log: zap.New(core)}

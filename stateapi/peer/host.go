@@ -186,7 +186,7 @@ func (k *ReplicaHost) damaged(d *journal.DamageError) {
 			continue
 		}
 		for _, s := range t.shards {
-			*s = hostedShard{Replica: replica.Replica{Epoch: s.Epoch}, Shelf: replica.Shelf{Pieces: s.Pieces}}
+			*s = hostedShard{Epoch: s.Epoch, Pieces: s.Pieces}
 		}
 	}
 }
@@ -234,7 +234,7 @@ func (k *ReplicaHost) apply(h head, body []byte, at part) ([]item, error) {
 			continue
 		}
 		if s == nil {
-			s = &hostedShard{Replica: replica.Replica{Epoch: t.fence}}
+			s = &hostedShard{Epoch: t.fence}
 			t.shards[it.Shard] = s
 		}
 		old := *s

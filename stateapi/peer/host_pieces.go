@@ -61,7 +61,7 @@ func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	if !s.Install(it.Epoch, it.Position) {
 		return replica.Refused
 	}
-	*s = hostedShard{Replica: s.Replica, Shelf: replica.Shelf{Pieces: s.Pieces}}
+	*s = hostedShard{Replica: s.Replica, Pieces: s.Pieces}
 	if it.Position.Pending.Number != 0 {
 		s.Prepared = pending
 	}

@@ -113,8 +113,8 @@ func TestInvalidPiecesAreRefused(t *testing.T) {
 		{},
 		{Stripe: good, Index: -1},
 		{Stripe: good, Index: 3},
-		{Stripe: replica.Stripe{ID: 1, Data: 2, Pieces: 3, Bytes: 2 << 30}},
-		{Stripe: replica.Stripe{ID: 1, Data: 2, Pieces: 1 << 40, Bytes: 10}},
+		{ID: 1, Data: 2, Pieces: 3, Bytes: 2 << 30},
+		{ID: 1, Data: 2, Pieces: 1 << 40, Bytes: 10},
 	} {
 		if err := stage(p); !errors.Is(err, errRefused) {
 			t.Errorf("%+v: %v", p, err)

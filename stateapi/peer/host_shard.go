@@ -34,7 +34,7 @@ func (s *hostedShard) apply(h head, it item, own part) (v replica.Verdict, err e
 	case kindInstall:
 		if s.Install(it.Epoch, it.Position) {
 			v = replica.Taken
-			*s = hostedShard{Replica: s.Replica, Shelf: replica.Shelf{Floor: it.Position.Level()}, Base: h.Base, BaseBytes: it.Bytes}
+			*s = hostedShard{Replica: s.Replica, Floor: it.Position.Level(), Base: h.Base, BaseBytes: it.Bytes}
 			if it.Position.Pending.Number != 0 {
 				s.Prepared = own
 			}

@@ -96,7 +96,7 @@ func works(t *testing.T, addr string) {
 }
 
 func task1() stateapi.Definition {
-	return stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count", Task: 1}, Tasks: 1, Shards: 8, Encoder: "bytes"}
+	return stateapi.Definition{Topology: "words", Component: "count", Task: 1, Tasks: 1, Shards: 8, Encoder: "bytes"}
 }
 
 func TestUnauthenticatedConnectionsLearnNothing(t *testing.T) {

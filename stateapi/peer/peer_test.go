@@ -20,7 +20,7 @@ import (
 
 func definition() stateapi.Definition {
 	return stateapi.Definition{
-		Name: stateapi.Name{Topology: "words", Owner: "alice", Component: "count", Task: 1}, Tasks: 4, Shards: 8, Encoder: "bytes",
+		Topology: "words", Owner: "alice", Component: "count", Task: 1, Tasks: 4, Shards: 8, Encoder: "bytes",
 	}
 }
 

@@ -19,7 +19,7 @@ func TestALoadGivesWayToCodeOnlyAtItsStart(t *testing.T) {
 		{time.Second, false, false},
 		{yieldFor + time.Second, true, false},
 	} {
-		peers := &Peers{Config: Config{Downloading: func() bool { return c.downloading }}, serveAfter: serveAfter}
+		peers := &Peers{Downloading: func() bool { return c.downloading }, serveAfter: serveAfter}
 		l := &loading{task: &task{peers: peers}}
 		if got := l.givesWay(c.age); got != c.want {
 			t.Errorf("%+v: got %v", c, got)

@@ -21,7 +21,7 @@ func TestAWipedMachineDoesNotAnswerForItsFormerID(t *testing.T) {
 	t.Parallel()
 	key := []byte("the key of this site")
 	k := NewReplicaHost(t.TempDir(), zap.NewNop())
-	k.FeedFrom(&Peers{Config: Config{Self: "present"}})
+	k.FeedFrom(&Peers{Self: "present"})
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", testbed.Addr(t))
 	testbed.Must(t, err, k.Open())
 	served := make(chan error)

@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-var claimed = stateapi.Definition{Name: stateapi.Name{Topology: "words"}, Tasks: 1, Shards: 2}
+var claimed = stateapi.Definition{Topology: "words", Tasks: 1, Shards: 2}
 
 func wantedBy(home replica.Peer, term uint64, claims ...replica.Claim) (replica.View, []replica.Report) {
 	v := replica.View{Home: home, Term: term, Claims: claims, Live: []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}}

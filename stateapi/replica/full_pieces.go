@@ -43,7 +43,7 @@ func (o *Primary) unblock(shard int) {
 func (o *Primary) Verdict(from Peer, shard int, v Verdict, stripe Stripe) Verdict {
 	s := &o.shards[shard]
 	m := s.member(from)
-	usable := s.hasUsableSnapshot(&member{memberSnapshot: memberSnapshot{stripe: stripe}}, o.data)
+	usable := s.hasUsableSnapshot(&member{stripe: stripe}, o.data)
 	if v == Taken && m != nil && m.learner && o.blocked(shard) && !usable {
 		return Gap
 	}

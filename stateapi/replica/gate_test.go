@@ -77,7 +77,7 @@ func TestWhenAPrimaryConfirms(t *testing.T) {
 
 // after returns the offer of a shard's replica that has received some Writes, which touch the shards in the given sets.
 func after(shard int, writes ...uint64) replica.Offer {
-	o := replica.Offer{From: "b", Copy: replica.Replica{Complete: true}}
+	o := replica.Offer{From: "b", Complete: true}
 	for i, touched := range writes {
 		if write := (replica.Change{Number: change(uint64(i + 1)).Change, Kind: replica.Write, Shards: touched}); write.Touches(shard) {
 			before := o.Position

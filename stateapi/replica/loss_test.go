@@ -13,7 +13,7 @@ import (
 
 func TestOnlyAStateThatMayHaveBeenWrittenHaltsItsDataflow(t *testing.T) {
 	t.Parallel()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "t"}, Shards: 2, Encoder: stateapi.DataflowEncoder}
+	def := stateapi.Definition{Topology: "t", Shards: 2, Encoder: stateapi.DataflowEncoder}
 	join := func(s *scenario) {
 		s.view.Live = append(s.view.Live, replica.Candidate{Peer: "b"})
 		s.decide()

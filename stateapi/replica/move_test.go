@@ -13,7 +13,7 @@ import (
 
 func TestAMoveWithoutReplicasKeepsItsLearners(t *testing.T) {
 	t.Parallel()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words"}, Tasks: 1, Shards: 8}
+	def := stateapi.Definition{Topology: "words", Tasks: 1, Shards: 8}
 	w := replica.SetRecord{Def: def, Config: replica.Config{Epoch: 1, Begun: 1, Owner: "a", Opened: true}}
 	v := replica.View{Home: "b", Copies: 1, Live: []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}, {Peer: "d"}}}
 	for range 4 {

@@ -51,7 +51,7 @@ func (s *scenario) live(peers ...replica.Peer) {
 // decide lets Nimbus decide after some reports. A report without an epoch gets the newest one.
 func (s *scenario) decide(reports ...replica.Report) {
 	for i := range reports {
-		reports[i].Def = stateapi.Definition{Name: stateapi.Name{Topology: "t"}, Shards: 2}
+		reports[i].Def = stateapi.Definition{Topology: "t", Shards: 2}
 		if reports[i].Epoch == 0 {
 			reports[i].Epoch = s.record.Config.Epoch
 		}

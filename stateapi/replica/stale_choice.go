@@ -163,8 +163,8 @@ func (w SetRecord) heldOffers(shard int) (offers []Offer) {
 		if h.Presumed && slices.Contains(w.Config.sourcesOf(shard), h.From) { // A current replica has every acknowledged change.
 			last = math.MaxUint64
 		}
-		replica := Replica{Complete: true, Position: Position{Last: last, Written: last}}
-		offers = append(offers, Offer{From: h.From, Copy: replica, Shelf: Shelf{Stripe: held.Stripe, Pieces: held.Pieces}})
+		replica := Replica{Complete: true, Last: last, Written: last}
+		offers = append(offers, Offer{From: h.From, Copy: replica, Stripe: held.Stripe, Pieces: held.Pieces})
 	}
 	return offers
 }

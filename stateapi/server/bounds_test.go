@@ -18,7 +18,7 @@ func TestTheSessionsOfAConnectionAreBounded(t *testing.T) {
 	for session := range uint64(maxSessions) {
 		c.sessions[session] = struct{}{}
 	}
-	request := wire.OpenRequest{Definition: stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}}
+	request := wire.OpenRequest{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
 	var b wire.Builder
 	b.Begin(wire.Open, 1)
 	head := b.Len()

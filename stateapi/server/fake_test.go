@@ -122,7 +122,7 @@ func (f *fake) Namespaces() []shard.Info {
 	defer f.mu.Unlock()
 	var all []shard.Info
 	for session, name := range f.sessions {
-		all = append(all, shard.Info{Definition: stateapi.Definition{Name: name}, Session: session, Opened: time.UnixMilli(7)})
+		all = append(all, shard.Info{Name: name, Session: session, Opened: time.UnixMilli(7)})
 	}
 	return all
 }
@@ -235,7 +235,7 @@ func (k *talk) hello() *talk {
 
 func definition(owner string, task int32) stateapi.Definition {
 	return stateapi.Definition{
-		Name: stateapi.Name{Topology: "words", Owner: owner, Component: "count", Task: task}, Tasks: 4, Shards: 32, Encoder: "none",
+		Topology: "words", Owner: owner, Component: "count", Task: task, Tasks: 4, Shards: 32, Encoder: "none",
 	}
 }
 

@@ -27,7 +27,7 @@ import (
 // keepSecret commits a value to an owner's state and reads it in a second session.
 func keepSecret(ctx context.Context, socket, owner string) error {
 	cfg := client.Config{Socket: socket, Wait: time.Minute}
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Owner: owner, Component: "count"}, Tasks: 1, Shards: 1}
+	def := stateapi.Definition{Topology: "words", Owner: owner, Component: "count", Tasks: 1, Shards: 1}
 	s, err := client.Open(ctx, cfg, def)
 	if err != nil {
 		return err

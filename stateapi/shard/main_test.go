@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 
 func definition(component string) stateapi.Definition {
 	return stateapi.Definition{
-		Name:  stateapi.Name{Topology: "words", Owner: "alice", Component: component, Task: 3},
+		Topology: "words", Owner: "alice", Component: component, Task: 3,
 		Tasks: 4, Shards: stateapi.DefaultShards, Encoder: "bytes",
 	}
 }

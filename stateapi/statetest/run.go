@@ -148,7 +148,7 @@ func (p *player) step(s Step) error {
 
 func (p *player) opening(s Step) error {
 	d := stateapi.Definition{
-		Name:  stateapi.Name{Topology: p.topology, Owner: "alice", Component: "count", Task: 4},
+		Topology: p.topology, Owner: "alice", Component: "count", Task: 4,
 		Tasks: 4, Shards: stateapi.DefaultShards, Encoder: "bytes",
 	}
 	if s.Topology != "" {

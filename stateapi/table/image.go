@@ -28,7 +28,7 @@ type Image struct {
 func (t *Table) Image(dst []byte, hash uint64) (image Image, ok bool, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	e, prefix, depth := t.rangeOf(hash)
-	image = Image{Segment: Segment{Prefix: prefix, Depth: depth, Next: after(prefix, depth)}, Bytes: dst}
+	image = Image{Prefix: prefix, Depth: depth, Next: after(prefix, depth), Bytes: dst}
 	if e == 0 {
 		return image, false, nil
 	}

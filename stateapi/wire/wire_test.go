@@ -22,13 +22,12 @@ func TestMessagesComeBackAsTheyWere(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		blob := rapid.SliceOf(rapid.Byte())
-		ask := wire.OpenRequest{Resume: rapid.Uint64().Draw(t, "resume"), Definition: stateapi.Definition{
-			Name: stateapi.Name{
-				Topology: rapid.String().Draw(t, "topology"), Owner: rapid.String().Draw(t, "owner"),
-				Component: rapid.String().Draw(t, "component"), Task: rapid.Int32().Draw(t, "task"),
-			},
+		ask := wire.OpenRequest{
+			Resume:   rapid.Uint64().Draw(t, "resume"),
+			Topology: rapid.String().Draw(t, "topology"), Owner: rapid.String().Draw(t, "owner"),
+			Component: rapid.String().Draw(t, "component"), Task: rapid.Int32().Draw(t, "task"),
 			Tasks: rapid.Int32().Draw(t, "tasks"), Shards: rapid.Int32().Draw(t, "shards"), Encoder: rapid.String().Draw(t, "encoder"),
-		}}
+		}
 		answer := wire.Opened{
 			Session: rapid.Uint64().Draw(t, "session"), ArenaPath: rapid.String().Draw(t, "path"), ArenaID: rapid.Uint64().Draw(t, "id"),
 			Descriptor: rapid.Uint64().Draw(t, "descriptor"), NamespaceID: rapid.Uint64().Draw(t, "namespace"),
@@ -170,7 +169,7 @@ func TestErrorsKeepTheirKind(t *testing.T) {
 func FuzzReader(f *testing.F) {
 	var b wire.Builder
 	b.Begin(wire.Open, 1)
-	(&wire.OpenRequest{Definition: stateapi.Definition{Encoder: "kryo5"}}).Append(&b)
+	(&wire.OpenRequest{Encoder: "kryo5"}).Append(&b)
 	frame, _ := b.Frame()
 	f.Add(frame)
 	b.Begin(wire.Open+wire.Answer, 1)

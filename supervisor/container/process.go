@@ -52,7 +52,7 @@ func parseStatus(pid int, text []byte) (status, error) {
 	// The state is that of the first thread. The process has its ports and files until its other threads have ended too.
 	firstEnded := fields[0] == "Z" || fields[0] == "X"
 	othersEnded := fields[17] == "0" || fields[17] == "1"
-	s := status{identity: identity{pid: pid}, dead: firstEnded && othersEnded}
+	s := status{pid: pid, dead: firstEnded && othersEnded}
 	var err1, err2, err3 error
 	s.parent, err1 = strconv.Atoi(fields[1])
 	s.session, err2 = strconv.Atoi(fields[3])

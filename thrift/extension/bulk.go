@@ -44,7 +44,7 @@ func (c Call) Exchange(ctx context.Context, server thrift.TClient, request Paylo
 	if len(request.Body) > MaxRequestBody {
 		return Payload{}, fmt.Errorf("call %s: the body has %d bytes, and %d are allowed", c, len(request.Body), MaxRequestBody)
 	}
-	answer := bulk{headField: answerField, Payload: Payload{Body: dst}}
+	answer := bulk{headField: answerField, Body: dst}
 	if _, err := server.Call(ctx, string(c), &bulk{headField: requestField, Payload: request}, &answer); err != nil {
 		return Payload{}, err // it names the method and the server
 	}

@@ -11,8 +11,8 @@ import (
 
 func twoWorkers(cpu float64) UsageReport {
 	return UsageReport{Supervisor: "s1", Workers: []WorkerUsage{
-		{Topology: "wörter-1", Port: 6700, Usage: Usage{CPU: 1.0 / 3, Memory: 5 << 40, Processes: 3}},
-		{Topology: "t-2", Port: -1, Usage: Usage{CPU: cpu, Processes: -1}},
+		{Topology: "wörter-1", Port: 6700, CPU: 1.0 / 3, Memory: 5 << 40, Processes: 3},
+		{Topology: "t-2", Port: -1, CPU: cpu, Processes: -1},
 	}}
 }
 

@@ -18,7 +18,7 @@ func TestWaitingNotesAreBounded(t *testing.T) {
 	t.Parallel()
 	var waiting []spoutNote
 	for range maxNotes + 1 {
-		waiting = withNote(waiting, spoutNote{Note: inquiry.Note{Kind: inquiry.Report}})
+		waiting = withNote(waiting, spoutNote{Kind: inquiry.Report})
 	}
 	if len(waiting) != maxNotes {
 		t.Errorf("%d notes wait, want %d", len(waiting), maxNotes)

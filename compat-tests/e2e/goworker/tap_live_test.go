@@ -115,7 +115,7 @@ func TestTapOnASecureCluster(t *testing.T) {
 
 	conn, err := rpc.Dial(t.Context(), fmt.Sprint("127.0.0.2:", site.SupervisorPort("one")), digesttest.Login(t, "bob"))
 	testbed.Must(t, err)
-	order := tap.Order{Query: tap.Query{Component: "split", Count: 1, WaitMillis: 1000}, Port: site.SlotPorts("one")[0]}
+	order := tap.Order{Component: "split", Count: 1, WaitMillis: 1000, Port: site.SlotPorts("one")[0]}
 	if _, err := tap.WorkerCall().Ask(t.Context(), storm.NewNimbusClient(conn), order); extension.CodeOf(err) != extension.Denied {
 		t.Errorf("an order that Nimbus has not signed: %v", err)
 	}

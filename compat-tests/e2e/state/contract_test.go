@@ -55,7 +55,7 @@ func TestServerAway(t *testing.T) {
 // TestOnlyWritten is a bolt that never reads: what it committed does not stay in its memory.
 func TestOnlyWritten(t *testing.T) {
 	b := newServed(t, startDriver(t), false)
-	state, err := b.Open(stateapi.Definition{Name: stateapi.Name{Topology: "written", Component: "only"}, Tasks: 1, Shards: 32, Encoder: "bytes"})
+	state, err := b.Open(stateapi.Definition{Topology: "written", Component: "only", Tasks: 1, Shards: 32, Encoder: "bytes"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func expiry(t *testing.T, d *driver) {
 type expiringBed struct{ *bed }
 
 func (b expiringBed) OpenExpiring(d stateapi.Definition, ttl, maxGap time.Duration, clock *statetest.Clock) (stateapi.State, error) {
-	s := &clockedState{javaState: javaState{d: b.driver}, clock: clock}
+	s := &clockedState{d: b.driver, clock: clock}
 	err := s.setClock()
 	if err == nil {
 		s.handle, err = b.driver.open(doOpen, 30, b.socket, d.Topology, d.Owner, d.Component, strconv.Itoa(int(d.Task)), strconv.Itoa(int(d.Tasks)),

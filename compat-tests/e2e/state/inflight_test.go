@@ -17,7 +17,7 @@ func TestReadsAndChangesGoOnWhileACommitIsInFlight(t *testing.T) {
 	testbed.Long(t)
 	b := newServed(t, startDriver(t), false)
 	open := func() *javaState {
-		state, err := b.Open(stateapi.Definition{Name: stateapi.Name{Topology: "flying", Component: "count"}, Tasks: 1, Shards: 32, Encoder: "bytes"})
+		state, err := b.Open(stateapi.Definition{Topology: "flying", Component: "count", Tasks: 1, Shards: 32, Encoder: "bytes"})
 		noFault(t, err)
 		return state.(*javaState) //nolint:errcheck // a value of another type is a mistake in this test, and the panic fails it
 	}

@@ -35,7 +35,7 @@ const (
 )
 
 func loadingState() stateapi.Definition {
-	return stateapi.Definition{Name: stateapi.Name{Topology: "loading", Component: "count"}, Tasks: 1, Shards: loadingShards, Encoder: "bytes"}
+	return stateapi.Definition{Topology: "loading", Component: "count", Tasks: 1, Shards: loadingShards, Encoder: "bytes"}
 }
 
 // zeros is a source in which every key of the test has the value 0.

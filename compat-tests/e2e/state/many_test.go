@@ -36,7 +36,7 @@ func keepSmall(t *testing.T, b *bed, from, to int) {
 	for n := from; n < to; n++ {
 		group.Go(func() error {
 			s, err := client.Open(t.Context(), client.Config{Socket: b.socket}, stateapi.Definition{
-				Name:  stateapi.Name{Topology: fmt.Sprint("topology", n/100), Owner: "alice", Component: fmt.Sprint("bolt", n%100/10), Task: int32(n % 10)},
+				Topology: fmt.Sprint("topology", n/100), Owner: "alice", Component: fmt.Sprint("bolt", n%100/10), Task: int32(n % 10),
 				Tasks: 10, Shards: 32, Encoder: "bytes",
 			})
 			for key := 0; key < 10 && err == nil; key++ {

@@ -113,7 +113,7 @@ type commitFunc func(t *testing.T, socket, component string) error
 
 func commitFromGo(t *testing.T, socket, component string) error {
 	t.Helper()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "slow", Component: component}, Tasks: 1, Shards: 32, Encoder: "bytes"}
+	def := stateapi.Definition{Topology: "slow", Component: component, Tasks: 1, Shards: 32, Encoder: "bytes"}
 	s, err := client.Open(t.Context(), client.Config{Socket: socket, Wait: clientWait}, def)
 	if err != nil {
 		if !errors.Is(err, client.ErrUnreachable) {

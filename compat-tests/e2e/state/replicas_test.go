@@ -25,7 +25,7 @@ type writer struct {
 
 func (w *writer) dial(machine string, wait time.Duration) (*client.State, error) {
 	return client.Open(w.ctx, client.Config{Socket: filepath.Join(w.memory(machine), "state.sock"), Wait: wait}, stateapi.Definition{
-		Name: stateapi.Name{Topology: "alone", Component: "bolt", Task: 1}, Tasks: 1, Shards: 8, Encoder: "bytes",
+		Topology: "alone", Component: "bolt", Task: 1, Tasks: 1, Shards: 8, Encoder: "bytes",
 	})
 }
 

@@ -68,7 +68,7 @@ func entriesOf(ctx context.Context, c relay.Caller, topology string) (map[string
 				entries[task+"txids"] += fmt.Sprint(*txid, ";")
 			}
 		}
-		put := func(key, value []byte) error { //nolint:unparam // EachOfImage needs this signature
+		put := func(key, value []byte) error {
 			entries[task+string(key)] = string(value)
 			return nil
 		}
@@ -110,10 +110,10 @@ func (m *machines) loadWords(c relay.Caller, topology string, decided bool, stra
 		m.t.Fatal(err)
 	}
 	defer load.Close(m.ctx)
-	spout := stateapi.Definition{Name: stateapi.Name{Component: "$checkpointspout"}, Tasks: 1, Shards: 4, Encoder: "json"}
+	spout := stateapi.Definition{Component: "$checkpointspout", Tasks: 1, Shards: 4, Encoder: "json"}
 	err = load.State(spout, "").Close(m.ctx, relay.Progress{})
 	for task := range int32(4) {
-		w := load.State(stateapi.Definition{Name: stateapi.Name{Component: "count", Task: task}, Tasks: 4, Shards: 4, Encoder: "json"}, "")
+		w := load.State(stateapi.Definition{Component: "count", Task: task, Tasks: 4, Shards: 4, Encoder: "json"}, "")
 		var prepared stateapi.Batch
 		for i := range rescaledWords {
 			key, value, own := wordEntry(i, 4)
@@ -237,7 +237,7 @@ func TestRescaleKeepsTheRemainingTimeOfEntries(t *testing.T) {
 	}
 	want := map[string]string{}
 	for task := range int32(2) {
-		w := load.State(stateapi.Definition{Name: stateapi.Name{Component: "count", Task: task}, Tasks: 2, Shards: 4, Encoder: "json"}, "")
+		w := load.State(stateapi.Definition{Component: "count", Task: task, Tasks: 2, Shards: 4, Encoder: "json"}, "")
 		for i := range 100 {
 			if key, _, own := wordEntry(i, 2); own == task {
 				err = errors.Join(err, w.Put(m.ctx, []byte(key), deadlines.Append([]byte("1"), clock(task).Time+int64(i%2)*5000)))

@@ -105,7 +105,7 @@ func (c *cluster) statesApart(t topology) {
 		c.t.Errorf("%s sees the state of %s:\n%s", other, t.name, out)
 	}
 	c.refused("may not administer states")(c.gust(other, "state", "show", t.name, "--socket", socket))
-	state := stateapi.Definition{Name: stateapi.Name{Topology: t.name, Owner: t.owner, Component: "linked"}, Tasks: 1, Shards: 1}
+	state := stateapi.Definition{Topology: t.name, Owner: t.owner, Component: "linked", Tasks: 1, Shards: 1}
 	err := c.account(other).Do(func() error {
 		s, err := client.Open(c.t.Context(), client.Config{Socket: socket}, state)
 		if err != nil {

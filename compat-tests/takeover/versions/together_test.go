@@ -43,7 +43,8 @@ func TestReleasesInOneCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	homes, java11 := filepath.Join(root, "build", "storm-home"), filepath.Join(root, "build", "jdk-11")
+	homes := filepath.Join(root, "build", "storm-home")
+	java11 := filepath.Join(root, "build", "jdk-11")
 	if _, err := os.Stat(java11); err != nil {
 		t.Fatalf("no Java 11 (make jres lays it out): %v", err)
 	}

@@ -84,9 +84,9 @@ func decimalColumn(t *gotype.Type, option gotype.Option) (column, error) {
 	case gotype.Decimal:
 		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.Unscaled(gotype.Pointer[big.Rat](v), scale) }
 	case gotype.BigInt:
-		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.Pointer[big.Int](v), nil } //nolint:unparam // It has the type of digitsOf.
+		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.Pointer[big.Int](v), nil }
 	case gotype.Bytes:
-		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.FromTwosComplement(bytesOf(v)), nil } //nolint:unparam // It has the type of digitsOf.
+		digitsOf = func(v reflect.Value) (*big.Int, error) { return gotype.FromTwosComplement(bytesOf(v)), nil }
 	default:
 		return column{}, errMismatch
 	}

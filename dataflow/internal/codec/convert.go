@@ -33,7 +33,7 @@ func NewMigration[From, To any](f func(From) (To, error)) (Migration, error) {
 	}
 	to, err := For[To]()
 	return Migration{
-		Migration: statetype.Migration{From: from.Signature, To: to.Signature}, from: reflect.TypeFor[From](), to: reflect.TypeFor[To](),
+		From: from.Signature, To: to.Signature, from: reflect.TypeFor[From](), to: reflect.TypeFor[To](),
 		call: func(from, to unsafe.Pointer) (err error) {
 			*(*To)(to), err = f(*(*From)(from))
 			return err

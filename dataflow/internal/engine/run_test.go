@@ -220,7 +220,7 @@ func TestABurstIntoASlowSinkIsNoTimeout(t *testing.T) {
 	testbed.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		j := newJob(1, 1, time.Microsecond)
-		j.graph.Stages[stageClicks].New = func(c graph.Context) graph.Operator { return &burst{source: source{base: j.base(c)}} }
+		j.graph.Stages[stageClicks].New = func(c graph.Context) graph.Operator { return &burst{base: j.base(c)} }
 		create := j.graph.Stages[stageSink].New
 		j.graph.Stages[stageSink].New = func(c graph.Context) graph.Operator { return slow{create(c)} }
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)

@@ -25,7 +25,7 @@ const (
 func scenario(seed uint64, faults ...sim.Fault) (*job, sim.Scenario) {
 	j := newJob(seed, events, period)
 	s := sim.Scenario{
-		Options: sim.Options{Seed: seed, Graph: j.graph, Tuning: engine.Tuning{Window: []int{1, 600, 1 << 20}[seed%3]}},
+		Seed: seed, Graph: j.graph, Tuning: engine.Tuning{Window: []int{1, 600, 1 << 20}[seed%3]},
 		Workers: 1 + int(seed/3%4), Faults: faults, Count: int(seed / 12 % 9), Period: period,
 	}
 	if seed%5 == 0 {

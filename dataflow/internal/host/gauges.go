@@ -176,7 +176,7 @@ func (g *gauges) progress(stage int, frontier int64) monitor.Progress {
 }
 
 func (g *gauges) split(stage int, s graph.Split) monitor.Split {
-	out := monitor.Split{SplitName: monitor.SplitName{Source: g.layout.component(stage), ID: s.ID}, Progress: g.progress(stage, s.Frontier), Idle: s.Idle}
+	out := monitor.Split{Source: g.layout.component(stage), ID: s.ID, Progress: g.progress(stage, s.Frontier), Idle: s.Idle}
 	if len(s.ID) > monitor.LongestSplit {
 		if id := []rune(s.ID); len(id) > monitor.LongestSplit { // the end of a path says more than its beginning
 			out.ID = "…" + string(id[len(id)-monitor.LongestSplit+1:])

@@ -30,7 +30,7 @@ func TestGaugesOfAStage(t *testing.T) {
 	g := timedGauges(twice())
 	task := func(index int, in, frontier int64) engine.TaskStats {
 		spent := time.Duration(in) * 10 * time.Millisecond
-		return engine.TaskStats{Stage: 1, Index: index, Report: graph.Report{In: in, Late: 1}, Busy: spent, Blocked: spent / 2, Frontier: frontier}
+		return engine.TaskStats{Stage: 1, Index: index, In: in, Late: 1, Busy: spent, Blocked: spent / 2, Frontier: frontier}
 	}
 	for _, step := range []struct {
 		what   string
@@ -65,8 +65,8 @@ func TestGaugesAreBounded(t *testing.T) {
 	}
 	many[700].Frontier, many[800].Backlog, many[900] = 10, 1000, graph.Split{ID: "idle", Frontier: 1, Backlog: -1, Idle: true}
 	got := timedGauges(big).render(engine.Stats{Reason: long + "\ngoroutine 1", Tasks: []engine.TaskStats{
-		{Stage: 0, Report: graph.Report{Splits: many}},
-		{Stage: 1, Report: graph.Report{Splits: []graph.Split{{ID: "only", Frontier: 9000, Backlog: -1}, {ID: "done", Ended: true}}}},
+		{Stage: 0, Splits: many},
+		{Stage: 1, Splits: []graph.Split{{ID: "only", Frontier: 9000, Backlog: -1}, {ID: "done", Ended: true}}},
 		{Stage: len(big.Stages) - 1},
 	}}, time.Unix(10, 0))
 	// Nimbus ignores gauges that could take more than 16 MiB, and reckons 24 bytes of memory for each byte of text.
@@ -124,7 +124,7 @@ func TestOneUnreachableSplitMakesTheBacklogUnknown(t *testing.T) {
 	t.Parallel()
 	var stats engine.Stats
 	for i, backlog := range []int64{0, graph.Unreachable, 0} {
-		stats.Tasks = append(stats.Tasks, engine.TaskStats{Index: i, Report: graph.Report{Splits: []graph.Split{{Backlog: backlog}}}})
+		stats.Tasks = append(stats.Tasks, engine.TaskStats{Index: i, Splits: []graph.Split{{Backlog: backlog}}})
 	}
 	if s := timedGauges(twice()).render(stats, time.Unix(10, 0)).Stages[0]; s.Backlog != nil || s.Unreachable != 1 {
 		t.Errorf("got %+v", s)

@@ -109,7 +109,7 @@ func TestStatisticsAreThoseOfExecutors(t *testing.T) {
 	s := submitted(twice(), nil, both)
 	m, now := newMeters(must(newLayout(twice(), s)), s.Conf), time.Now()
 	task := func(index int, in int64) engine.TaskStats {
-		return engine.TaskStats{Stage: 1, Index: index, Report: graph.Report{In: in, Out: in / 10}, Busy: time.Duration(in) * time.Millisecond}
+		return engine.TaskStats{Stage: 1, Index: index, In: in, Out: in / 10, Busy: time.Duration(in) * time.Millisecond}
 	}
 	m.render(s.Executors, []engine.TaskStats{task(0, 10)}, now)
 	stats := m.render(s.Executors, []engine.TaskStats{task(0, 30), task(1, 20)}, now.Add(time.Minute))[both]
@@ -134,7 +134,7 @@ func TestEachInputOfAStageHasItsOwnStatistics(t *testing.T) {
 	out := worker.Executor{7, 7}
 	s := submitted(g, nil, out)
 	m := newMeters(must(newLayout(g, s)), s.Conf)
-	task := engine.TaskStats{Stage: 2, Report: graph.Report{In: 40}, Received: map[int]int64{0: 30, 1: 10}, Busy: 80 * time.Millisecond}
+	task := engine.TaskStats{Stage: 2, In: 40, Received: map[int]int64{0: 30, 1: 10}, Busy: 80 * time.Millisecond}
 	bolt := m.render(s.Executors, []engine.TaskStats{task}, time.Now())[out].Specific.Bolt
 	want := map[string]int64{"in": 30, "counts": 10}
 	if len(bolt.Executed[":all-time"]) != len(want) {

@@ -34,7 +34,7 @@ func (s *stores) Open(ctx context.Context, stage, task int) (engine.Store, error
 	advanced := new(atomic.Bool)
 	cfg := client.Config{Socket: s.socket, Wait: max(s.graph.Timeout, client.DefaultWait), Log: s.log, Advanced: advanced}
 	state, err := client.OpenBatches(ctx, cfg, stateapi.Definition{
-		Name:  stateapi.Name{Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task)},
+		Topology: s.name, Owner: s.owner, Component: topology.StageComponent(of.Name, s.replica), Task: int32(task),
 		Tasks: int32(of.Tasks), Shards: 1, Encoder: stateapi.DataflowEncoder,
 	})
 	if errors.Is(err, stateapi.ErrTasks) || errors.Is(err, stateapi.ErrEncoder) || errors.Is(err, stateapi.ErrLost) {

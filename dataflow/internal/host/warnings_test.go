@@ -30,15 +30,15 @@ func TestAKeyedStageReportsItsLateRecords(t *testing.T) {
 		{"none has followed", 200, 9, 1, 3, nil},
 	} {
 		tasks := []engine.TaskStats{
-			{Report: graph.Report{Late: step.source}},
-			{Stage: 1, Report: graph.Report{Late: step.one}},
-			{Stage: 1, Index: 1, Report: graph.Report{Late: step.second}},
+			{Late: step.source},
+			{Stage: 1, Late: step.one},
+			{Stage: 1, Index: 1, Late: step.second},
 		}
 		if got := w.due(g, tasks, time.Unix(step.secs, 0)); !slices.Equal(got, step.want) {
 			t.Errorf("%s: the reports are of %v, want %v", step.name, got, step.want)
 		}
 	}
-	tasks := []engine.TaskStats{{Stage: 1, Report: graph.Report{Warning: "shared"}}}
+	tasks := []engine.TaskStats{{Stage: 1, Warning: "shared"}}
 	if got := w.due(g, tasks, time.Unix(300, 0)); !slices.Equal(got, []warning{{taskID{1, 0}, "shared"}}) {
 		t.Errorf("the reports of a warning are %v", got)
 	}

@@ -24,7 +24,7 @@ func (g *groups) Send(_, task int, b graph.Batch) {
 }
 
 func newGroups(t failer, plan Plan[int64], memory int64) *groups {
-	g := &groups{driver: driver{t: t}}
+	g := &groups{t: t}
 	for range 32 {
 		d := &driver{t: t, memory: memory / 32, store: store{entries: map[string][]byte{}}}
 		d.operator = plan.New(d, func([]int64, []int64) error { return nil })

@@ -64,7 +64,7 @@ func (s *panes[K, A]) drop(p *pane[K, A]) {
 	if p.saved = 0; p == s.last && p.updates > 0 {
 		p.open.reset()
 	} else {
-		p.open = partials[K, A]{table: table[K, A]{spread: inOrder}}
+		p.open = partials[K, A]{spread: inOrder}
 	}
 }
 

@@ -83,7 +83,7 @@ func TestTheTasksOfABackFillAreAligned(t *testing.T) {
 		dataflow.Discard(dataflow.Aggregate(seconds, "count", dataflow.Tumbling(time.Hour), dataflow.Count[int64]()))
 		plan, err := df.Build()
 		if err == nil {
-			_, err = sim.Run(sim.Scenario{Options: sim.Options{Seed: seed, Graph: sealed.Graph(plan).Open()}, Workers: 1 + int(seed%3), Period: period})
+			_, err = sim.Run(sim.Scenario{Seed: seed, Graph: sealed.Graph(plan).Open(), Workers: 1 + int(seed%3), Period: period})
 		}
 		if err != nil || source.read != [2]int64{backlog, backlog} || source.maxLead > backlog/3 {
 			t.Errorf("seed %d: %v records were read, with a lead of up to %d: %v", seed, source.read, source.maxLead, err)

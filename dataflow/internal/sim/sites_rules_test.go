@@ -251,7 +251,7 @@ func TestRule10AKeyKeepsItsOrder(t *testing.T) {
 		plan, err := df.Build()
 		if err == nil {
 			faults := []sim.Fault{sim.Reassign, sim.Move, sim.Partition}
-			_, err = sim.Run(sim.Scenario{Options: sim.Options{Seed: seed, Graph: sealed.Graph(plan).Open()}, Workers: 3, Faults: faults, Count: 6, Period: period})
+			_, err = sim.Run(sim.Scenario{Seed: seed, Graph: sealed.Graph(plan).Open(), Workers: 3, Faults: faults, Count: 6, Period: period})
 		}
 		if err != nil || !slices.Equal(out.lines(), slices.Repeat([]string{"true"}, 100)) {
 			t.Fatalf("seed %d: %v; in order: %v", seed, err, out.lines())

@@ -81,15 +81,16 @@ func (o options) writers(sink schemas.Sink) writers {
 // Without the option [Schema], it writes with a schema that it derives from T, and reads each record with the schema that wrote it. Fields that
 // T lacks are skipped. A record that lacks a field of T is rejected, unless that field is a pointer or has the tag option omitzero or default.
 func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] {
-	o := options{Settings: schemas.Settings{Registry: registry}}
+	o := options{Registry: registry}
 	for _, option := range given {
 		if option.apply != nil {
 			option.apply(&o)
 		}
 	}
 	t := gotype.For[T]()
-	return &schemas.Format[T]{Settings: o.Settings, Codec: schemas.Codec[T]{
-		Type: sr.TypeAvro, Err: o.err,
+	return &schemas.Format[T]{
+		Settings: o.Settings,
+		Type:     sr.TypeAvro, Err: o.err,
 		Readable: func() error { return checkReadable(t, o.schema) },
 		Writable: func() error {
 			_, err := newEncoder(t, o.text, o.schema, newWriters(nil, nil))
@@ -106,7 +107,7 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 			found, err := registry.Register(subject, sr.Schema{Schema: e.text})
 			return found.ID, func(dst []byte, value *T) ([]byte, error) { return e.append(dst, unsafe.Pointer(value)) }, err
 		},
-	}}
+	}
 }
 
 // encoder writes the records of one type with one schema.

@@ -63,7 +63,7 @@ func ID(id int) Option { return Option{func(o *options) { o.id = &id }} }
 // Format returns the format of messages of the generated type M. It rejects a record whose message type has another name, or a field that M
 // would misread. A type of the same name in another package is accepted only if its fields have the same numbers and names.
 func Format[M proto.Message](registry kafka.Registry, given ...Option) dataflow.Format[Message[M]] {
-	o := options{Settings: schemas.Settings{Registry: registry}}
+	o := options{Registry: registry}
 	for _, option := range given {
 		if option.apply != nil {
 			option.apply(&o)

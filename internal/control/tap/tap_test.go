@@ -131,7 +131,8 @@ func TestTapsCloseByThemselves(t *testing.T) {
 }
 
 func TestAnOrderCannotBeChanged(t *testing.T) {
-	key, signed := []byte("key"), Order{Query: Query{Component: "c", Count: 1}, Topology: "t-1-1", Port: 1}
+	key := []byte("key")
+	signed := Order{Component: "c", Count: 1, Topology: "t-1-1", Port: 1}
 	signed.Sign(key)
 	other := signed
 	if other.Topology = "u-1-1"; !signed.Signed(key) || other.Signed(key) || signed.Signed([]byte("wrong")) {

@@ -21,7 +21,7 @@ var ErrRelayed = errors.New("the login was made on another TLS connection, so a 
 // BoundDigestClient is like [DigestClient], but a [BoundDigestServer] accepts it only if both have the same binding, which is not empty.
 func BoundDigestClient(service, host, user, password string, binding []byte) Client {
 	cnonce := rand.Text() + bindingMark + hex.EncodeToString(binding)
-	return &digestClient{digest: digest{user: user, password: password, uri: service + "/" + host, cnonce: cnonce}}
+	return &digestClient{user: user, password: password, uri: service + "/" + host, cnonce: cnonce}
 }
 
 // BoundDigestServer is [DigestServer] for a connection with a binding. It also accepts clients that do not bind their logins.

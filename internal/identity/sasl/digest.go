@@ -72,7 +72,7 @@ func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []by
 
 // DigestClient returns the client's side of a DIGEST-MD5 exchange. authzid may be "".
 func DigestClient(service, host, user, password, authzid string) Client {
-	return &digestClient{digest: digest{user: user, password: password, authzid: authzid, uri: service + "/" + host, cnonce: rand.Text()}}
+	return &digestClient{user: user, password: password, authzid: authzid, uri: service + "/" + host, cnonce: rand.Text()}
 }
 
 type digestClient struct {

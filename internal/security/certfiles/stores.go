@@ -24,7 +24,7 @@ type Store struct {
 // Named returns each store that a conf names, once.
 func Named(conf config.Conf) (all []Store) {
 	for _, key := range conf.Keys() {
-		s := Store{ConfKey: key, File: keystore.File{Path: conf.String(key, "")}}
+		s := Store{ConfKey: key, Path: conf.String(key, "")}
 		switch prefix := strings.TrimSuffix(key, ".path"); {
 		case s.Path == "" || strings.HasPrefix(key, "topology."):
 			continue

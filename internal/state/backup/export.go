@@ -103,7 +103,7 @@ func export(ctx context.Context, store Store, o ExportOptions, open func() (orig
 // plan returns the manifest of a new export, still without locations, and chooses its base.
 func plan(catalog *Catalog, cut relay.CutInfo, o ExportOptions) (*Manifest, *output) {
 	m := &Manifest{
-		Source: Source{Topology: cut.Scope.Topology, Owner: cut.Scope.Owner, Site: cut.Site}, Time: time.Now().UTC().Truncate(time.Millisecond),
+		Topology: cut.Scope.Topology, Owner: cut.Scope.Owner, Site: cut.Site, Time: time.Now().UTC().Truncate(time.Millisecond),
 		Checkpointed: cut.Checkpointed, Parts: map[string]Part{},
 	}
 	for _, s := range cut.States {

@@ -58,11 +58,11 @@ func (s states) changed() states {
 }
 
 func (s states) export(ctx context.Context, store Store, topology string, o ExportOptions) (Exported, error) {
-	from := origin{CutInfo: relay.CutInfo{Scope: relay.Scope{Topology: topology, Owner: "ann"}, Checkpointed: true}, close: func(context.Context) {}}
+	from := origin{Scope: relay.Scope{Topology: topology, Owner: "ann"}, Checkpointed: true, close: func(context.Context) {}}
 	for task := range s {
 		from.States = append(from.States, relay.CutState{
-			Definition: stateapi.Definition{Name: from.Scope.Name("count", int32(task)), Tasks: int32(len(s)), Shards: 32, Encoder: "bytes"},
-			Progress:   relay.Progress{Committed: new(int64(41))},
+			Name: from.Scope.Name("count", int32(task)), Tasks: int32(len(s)), Shards: 32, Encoder: "bytes",
+			Committed: new(int64(41)),
 		})
 	}
 	from.read = func(_ context.Context, task int, yield func(relay.Record) error) (err error) {
@@ -305,7 +305,7 @@ func TestDamagedAndNewerFiles(t *testing.T) {
 			}
 			var warned atomic.Bool
 			before := listing(t, store)
-			result, err := s.export(t.Context(), store, "words", ExportOptions{Keep: 1, Options: Options{Warn: func(string) { warned.Store(true) }}})
+			result, err := s.export(t.Context(), store, "words", ExportOptions{Keep: 1, Warn: func(string) { warned.Store(true) }})
 			expect(t, store, result.ID, s)
 			maps.DeleteFunc(before, func(name string, _ int64) bool { return store.files[name] != nil })
 			if !warned.Load() || (err != nil) != isManifest || isManifest && len(before) > 0 || store.files["README"] == nil {

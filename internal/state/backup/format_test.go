@@ -49,7 +49,7 @@ func TestTheSampleKeepsOpening(t *testing.T) {
 	for i, e := range catalog.Exports {
 		expect(t, sampleDir, e.ID, sampleStates(t, i == 1))
 		noError(t, Verify(t.Context(), sampleDir, e.Manifest, Options{}))
-		want := stateapi.Definition{Name: stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: 2}, Tasks: 3, Shards: 32, Encoder: "bytes"}
+		want := stateapi.Definition{Topology: "words", Owner: "ann", Component: "count", Task: 2, Tasks: 3, Shards: 32, Encoder: "bytes"}
 		if s := e.Manifest.Summary(); e.Manifest.States[2].Definition != want || s.Source != (Source{Topology: "words", Owner: "ann"}) || *s.Checkpoint != 41 {
 			t.Errorf("export %d is %+v", i, e.Manifest)
 		}

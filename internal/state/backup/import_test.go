@@ -14,7 +14,7 @@ import (
 
 func TestAnImportThatDoesNotFitSendsNothing(t *testing.T) {
 	t.Parallel()
-	load := &relay.Load{LoadInfo: relay.LoadInfo{Nodes: []string{"a"}, Free: relay.Room{"a": 3 << 30}}}
+	load := &relay.Load{Nodes: []string{"a"}, Free: relay.Room{"a": 3 << 30}}
 	m := &backup.Manifest{States: []backup.State{{Bytes: 2 << 30}, {Bytes: 2 << 30}}}
 	if err := backup.Import(t.Context(), load, nil, m, backup.Options{}); err == nil || !strings.Contains(err.Error(), "of memory") {
 		t.Errorf("the import returned %v", err)

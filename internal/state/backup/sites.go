@@ -123,7 +123,7 @@ func openSites(ctx context.Context, c relay.Caller, spread relay.Spread, sites [
 		index int
 	}
 	var places []place
-	from := origin{CutInfo: relay.CutInfo{Scope: spread.Scope, Site: spread.Here, Checkpointed: true}, close: cuts.Close}
+	from := origin{Scope: spread.Scope, Site: spread.Here, Checkpointed: true, close: cuts.Close}
 	for _, cut := range cuts {
 		for i := range cut.States {
 			from.States = append(from.States, cut.States[i])

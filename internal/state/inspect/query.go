@@ -49,7 +49,7 @@ func (q *query) record(ctx context.Context, task relay.Task, key string) Raw {
 	if q.err != nil {
 		return Raw{}
 	}
-	request := GetRequest{Selection: Selection{Component: task.Component, Task: &task.Index}, Keys: [][]byte{[]byte(key)}}
+	request := GetRequest{Component: task.Component, Task: &task.Index, Keys: [][]byte{[]byte(key)}}
 	found, err := Get().Ask(ctx, q.Nimbus, q.Scope, "", request)
 	for _, part := range found.Parts {
 		if part.Task == task && len(part.Entries) > 0 {

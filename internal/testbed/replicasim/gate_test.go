@@ -26,7 +26,7 @@ func (w *world) forget(n *node) {
 		}
 		if c.Complete && opens {
 			w.tell("%d forgets its copy of shard %d", n.id, i)
-			*c = diskReplica{Replica: replica.Replica{Epoch: c.Epoch}}
+			*c = diskReplica{Epoch: c.Epoch}
 		}
 	}
 	if n.config.Stamp() == record.Config.Stamp() && !record.Config.Heir.Is(n.name) {

@@ -18,7 +18,7 @@ type attempt struct {
 func (w *world) inherit(n *node) {
 	a := &n.attempt
 	if h := n.config.Heir; a.Since != h.Since {
-		*a = attempt{MigrationTarget: replica.MigrationTarget{Since: h.Since, Stage: replica.Failed}}
+		*a = attempt{Since: h.Since, Stage: replica.Failed}
 		record := w.nimbus.visible()
 		if now := record.Config.Heir; now.Since == h.Since && now.Stage == replica.Copying {
 			a.Stage = replica.Copying

@@ -143,7 +143,7 @@ func (w *world) resolve(found *[shards]diskReplica) *ownDisk {
 		w.fail("resolve: %v", err)
 		return &ownDisk{}
 	}
-	own := &ownDisk{at: [shards]replica.Position(d.At), last: d.Current, state: state{preparedTx: d.Prepared.TxID, committedTx: d.At[0].CommittedTx}}
+	own := &ownDisk{at: [shards]replica.Position(d.At), last: d.Current, preparedTx: d.Prepared.TxID, committedTx: d.At[0].CommittedTx}
 	for i := range found {
 		c := &found[i]
 		if d.Current.Touches(i) {

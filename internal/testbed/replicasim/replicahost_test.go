@@ -102,7 +102,7 @@ func (w *world) damage(n *node) {
 	w.seen["damaged keepers"]++
 	w.crash(n, false)
 	for i, c := range n.replicas {
-		n.replicas[i] = diskReplica{Replica: replica.Replica{Epoch: c.Epoch}, Shelf: replica.Shelf{Pieces: c.Pieces}, damaged: true}
+		n.replicas[i] = diskReplica{Epoch: c.Epoch, Pieces: c.Pieces, damaged: true}
 	}
 	w.restart(n)
 }

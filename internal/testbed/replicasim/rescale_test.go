@@ -56,7 +56,7 @@ func (w *world) rescale(beforeCommit func(holders []*node)) {
 func (n *node) discard() {
 	n.own = nil
 	for i, c := range n.replicas {
-		n.replicas[i] = diskReplica{Replica: replica.Replica{Epoch: c.Epoch}}
+		n.replicas[i] = diskReplica{Epoch: c.Epoch}
 	}
 }
 
@@ -70,10 +70,10 @@ func (n *node) activate(c replica.Config) {
 	first := replica.FirstNumber(c.Begun) + 1
 	at := replica.Position{Last: first, Written: first}
 	if s.primary {
-		n.own = &ownDisk{state: state{keys: s.keys}, at: [shards]replica.Position(slices.Repeat([]replica.Position{at}, shards)), number: first}
+		n.own = &ownDisk{keys: s.keys, at: [shards]replica.Position(slices.Repeat([]replica.Position{at}, shards)), number: first}
 	}
 	for _, i := range s.shards {
-		n.replicas[i] = diskReplica{Shelf: replica.Shelf{Floor: at.Level()}, keys: s.keys.of(i)}
+		n.replicas[i] = diskReplica{Floor: at.Level(), keys: s.keys.of(i)}
 		n.replicas[i].Install(c.Begun, at)
 	}
 }

@@ -108,7 +108,7 @@ func (w *world) install(n *node, t *transfer) {
 	w.ask(n, t, t.Gaps[0], "installs", func(c *diskReplica) bool {
 		ok := c.Install(epoch, t.At)
 		if ok {
-			*c = diskReplica{Replica: c.Replica, Shelf: replica.Shelf{Floor: t.At.Level()}, keys: t.keys, pending: t.pending}
+			*c = diskReplica{Replica: c.Replica, Floor: t.At.Level(), keys: t.keys, pending: t.pending}
 		}
 		return ok
 	})
@@ -122,7 +122,7 @@ func (w *world) anchor(n *node, t *transfer) {
 				return false
 			}
 			if slices.Contains(t.Gaps, p) {
-				*c = diskReplica{Shelf: replica.Shelf{Pieces: c.Pieces}, pending: t.pending}
+				*c = diskReplica{Pieces: c.Pieces, pending: t.pending}
 				c.Install(epoch, t.At)
 			}
 			if !c.Complete {

@@ -49,7 +49,7 @@ type site struct {
 
 func newSite(w *world, name string, supervisors int) *site {
 	s := &site{world: w, name: name, peers: map[string]multisite.Seen{}, assigned: map[string][]scheduler.Placement{}}
-	s.load = balance.Site{Name: name, Peers: s.peers, Config: balance.Config{Cores: threshold, Contracts: map[string]balance.Contract{}}}
+	s.load = balance.Site{Name: name, Peers: s.peers, Cores: threshold, Contracts: map[string]balance.Contract{}}
 	for i := range supervisors {
 		id := fmt.Sprintf("%s-%d", name, i)
 		s.supervisors = append(s.supervisors, scheduler.Supervisor{ID: id, Host: id, Ports: []int32{6700, 6701}})

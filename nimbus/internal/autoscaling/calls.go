@@ -121,7 +121,7 @@ func boltsOf(t *model.Topology, f *monitor.Flow) (bolts []autoscale.Bolt) {
 			bolts = append(bolts, autoscale.Bolt{
 				ID: c.ID, Executors: c.Executors, Tasks: c.Tasks, Inputs: inputs[c.ID],
 				SaturatedLately: c.SaturatedLately, Unmeasured: isUnmeasured(t, &c), ShortOfCPU: c.ShortOfCPU != "",
-				Load: autoscale.Load{Rate: finishedBy(t, &c), Work: c.Work, Busiest: c.Capacity, Full: c.BackPressure},
+				Rate: finishedBy(t, &c), Work: c.Work, Busiest: c.Capacity, Full: c.BackPressure,
 			})
 		}
 	}

@@ -58,10 +58,10 @@ func TestCheck(t *testing.T) {
 	old := compile(t, oldBuild)
 	next := compile(t, newBuild)
 	inMap := func(path, classes string) fieldfit.Stored {
-		return fieldfit.Stored{Field: fieldstate.Field{Path: path, Map: 1, TypeArguments: arguments}, Classes: classes}
+		return fieldfit.Stored{Path: path, Map: 1, TypeArguments: arguments, Classes: classes}
 	}
 	inSnapshot := func(path string) fieldfit.Stored {
-		return fieldfit.Stored{Field: fieldstate.Field{Path: path}, Classes: snapshot}
+		return fieldfit.Stored{Path: path, Classes: snapshot}
 	}
 	for s, want := range map[fieldfit.Stored]string{
 		inMap("same", "Elsewhere\tx:int\nPlain\tx:int\nVisit\tpa"): "",

@@ -49,9 +49,9 @@ func TestCheckComparesTheCodeOfStoredLambdas(t *testing.T) {
 	old := withRules(t, "n -> n > 5")
 	inserted := withRules(t, "n -> n < 5", "n -> n > 5")
 	edited := withRules(t, "n -> n > 6")
-	inMap := fieldfit.Stored{Field: fieldstate.Field{Path: "rules", Map: 1}, Classes: recordLine + lineOfFirstRule(t, old, "")}
-	inSnapshot := fieldfit.Stored{Field: fieldstate.Field{Path: "rules"}, Classes: recordLine + lineOfFirstRule(t, old, "rules")}
-	beside := fieldfit.Stored{Field: fieldstate.Field{Path: "other"}, Classes: inSnapshot.Classes}
+	inMap := fieldfit.Stored{Path: "rules", Map: 1, Classes: recordLine + lineOfFirstRule(t, old, "")}
+	inSnapshot := fieldfit.Stored{Path: "rules", Classes: recordLine + lineOfFirstRule(t, old, "rules")}
+	beside := fieldfit.Stored{Path: "other", Classes: inSnapshot.Classes}
 	damaged := fieldfit.Stored{Field: inMap.Field, Classes: "->\n->\tBolt\tx#zz\t\t\n" + strings.TrimSuffix(inMap.Classes, "\n")}
 	for name, c := range map[string]struct {
 		stored    fieldfit.Stored

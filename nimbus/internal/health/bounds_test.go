@@ -74,7 +74,7 @@ func (silentDetector) SupervisorSilence(string, time.Time) (time.Duration, bool)
 func TestALostSupervisorIsForgottenOnceItHasNoSlots(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	hm := &Monitor{Deps: Deps{Model: model.New(""), Detector: silentDetector{}}}
+	hm := &Monitor{Model: model.New(""), Detector: silentDetector{}}
 	hm.SupervisorLost("empty", "host", now)
 	hm.SupervisorLost("used", "host", now)
 	s := &clusterInputs{lost: map[string]bool{}}

@@ -23,7 +23,7 @@ func TestACriticalProblemMakesOneEvent(t *testing.T) {
 	hm.Events = &log
 	poll := func(at time.Duration, state problems.State) (kinds []cluster.EventKind) {
 		site := &problems.Site{Now: time.Unix(0, 0).Add(at), Topologies: []problems.Topology{
-			{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1"}}, States: []problems.State{state}},
+			{Flow: &monitor.Flow{ID: "words-1-1"}, States: []problems.State{state}},
 		}}
 		hm.recordProblems(hm.problems.Poll(site), site.Now)
 		for _, e := range log.events {

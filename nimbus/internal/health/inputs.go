@@ -88,10 +88,8 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 		if e := &found[i]; e.Straggler != nil {
 			cause := straggler.Cause(e.Straggler.Cause)
 			s.stragglers[e.Topology] = append(s.stragglers[e.Topology], problems.Straggler{
-				Where: monitor.Where{
-					Component: e.Straggler.Component, Task: e.Straggler.FirstTask,
-					Supervisor: e.Supervisor, Host: e.Host, Port: int32(e.Straggler.Port),
-				},
+				Component: e.Straggler.Component, Task: e.Straggler.FirstTask,
+				Supervisor: e.Supervisor, Host: e.Host, Port: int32(e.Straggler.Port),
 				Since: time.UnixMilli(e.Time), Skew: cause == straggler.MoreTuples, Machine: cause == straggler.SlowMachine, Why: e.Why,
 			})
 		}

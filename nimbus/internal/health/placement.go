@@ -84,7 +84,7 @@ func sharedSources(at multisite.Placement, sources []model.SpoutSource) (all []p
 			}
 		}
 		if len(sites) > 0 {
-			all = append(all, problems.SharedSource{Spread: problems.Spread{Component: id, Sites: distinct(sites)}, Topics: distinct(topics)})
+			all = append(all, problems.SharedSource{Component: id, Sites: distinct(sites), Topics: distinct(topics)})
 		}
 	}
 	return all

@@ -84,7 +84,8 @@ func TestWhereADataflowsTasksMove(t *testing.T) {
 func TestADataflowsStatesWaitForTheLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	p := newFlowParts(t, parttest.ZooKeeper(t)())
-	m, state := p.migrator.Model, &stateapi.Definition{Name: stateapi.Name{Topology: "flow", Component: "count"}}
+	m := p.migrator.Model
+	state := &stateapi.Definition{Topology: "flow", Component: "count"}
 	where := func() string {
 		flow := m.ByName("flow")
 		return fmt.Sprintf("the task is on %s and its state on %s", flow.NodeOfState(state), p.migrator.ForKeyedState(flow).NodeOfState(state))

@@ -67,7 +67,8 @@ func (*parts) Recent(context.Context, *model.Topology, time.Duration) (*stats.To
 func (*parts) SupervisorRacks() map[string]string { return nil }
 
 func (p *parts) WriteAssignment(_ context.Context, c model.Reassignment) error {
-	next, state := *c.Topology, &stateapi.Definition{Name: stateapi.Name{Topology: "wc", Component: "count"}}
+	next := *c.Topology
+	state := &stateapi.Definition{Topology: "wc", Component: "count"}
 	next.Assignment = c.Next
 	p.assigned, p.primary = string(next.NodeOfState(state)), string(p.migrator.ForKeyedState(&next).NodeOfState(state))
 	return nil

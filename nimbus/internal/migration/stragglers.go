@@ -143,7 +143,7 @@ func (mg *Migrator) readings(ctx context.Context) ([]straggler.Reading, error) {
 		for _, e := range now.Executors {
 			sum := withoutTicks(e.Counts)
 			all = append(all, straggler.Reading{
-				Executor:   straggler.Executor{Topology: t.ID, Component: e.Component, First: e.First, Last: e.Last},
+				Topology: t.ID, Component: e.Component, First: e.First, Last: e.Last,
 				Supervisor: e.Worker.Supervisor, Port: int64(e.Worker.Port), Uptime: e.Uptime(),
 				Executed: float64(sum.Executed), Millis: sum.ExecuteMillis,
 			})

@@ -60,7 +60,7 @@ func TestStatesLiveWithTheirTasks(t *testing.T) {
 	var got []replica.Peer
 	for _, component := range []string{"count", "count/window", "split", "gone"} {
 		for task := range int32(6) {
-			got = append(got, state.NodeOfState(&stateapi.Definition{Name: stateapi.Name{Component: component, Task: task}}))
+			got = append(got, state.NodeOfState(&stateapi.Definition{Component: component, Task: task}))
 		}
 	}
 	want := []replica.Peer{"c", "c", "d", "d", "", "", "c", "c", "d", "d", "", "", "", "", "", "", "", "", "", "", "", "", "", ""}

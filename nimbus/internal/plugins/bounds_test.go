@@ -23,7 +23,7 @@ func (follower) Ready() bool { return false }
 func TestEndedFaultsAreForgotten(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	r := &Runner{Deps: Deps{Leader: follower{}, Log: zap.NewNop(), Now: func() time.Time { return now }}}
+	r := &Runner{Leader: follower{}, Log: zap.NewNop(), Now: func() time.Time { return now }}
 	for i := range 10 {
 		r.ReportRefused([]problems.PluginFault{{Topology: strconv.Itoa(i)}})
 		now = now.Add(repeatAfter + 1)
@@ -35,7 +35,7 @@ func TestEndedFaultsAreForgotten(t *testing.T) {
 
 func TestAFullNotifierQueueDropsActions(t *testing.T) {
 	t.Parallel()
-	r := &Runner{Deps: Deps{Leader: follower{}, Log: zap.NewNop(), Now: time.Now}, actions: make(chan action, 1)}
+	r := &Runner{Leader: follower{}, Log: zap.NewNop(), Now: time.Now, actions: make(chan action, 1)}
 	r.Notify("words", "activate", "deactivate")
 	if faults := r.Faults(); len(faults) != 1 || !strings.Contains(faults[0].Why, "deactivate of topology words was dropped") {
 		t.Errorf("the faults are %v", faults)

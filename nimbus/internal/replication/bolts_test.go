@@ -25,12 +25,12 @@ func TestTheStateOfARemovedBoltIsNoPartOfAnother(t *testing.T) {
 	s.live = []replica.Candidate{{Peer: "n"}}
 	s.sides = &sides{find: func(string) *model.Topology { return running }}
 	definition := func(component string, tasks int32) stateapi.Definition {
-		return stateapi.Definition{Name: stateapi.Name{Topology: "t", Component: component}, Tasks: tasks, Shards: 1}
+		return stateapi.Definition{Topology: "t", Component: component, Tasks: tasks, Shards: 1}
 	}
 	var records []statestore.Record
 	for _, component := range []string{"a/b", "a/window"} {
 		c := replica.Config{Epoch: 3, Begun: 1, Owner: "n", Opened: true}
-		records = append(records, statestore.Record{Word: replica.SetRecord{Def: definition(component, 4), Config: c}})
+		records = append(records, statestore.Record{Def: definition(component, 4), Config: c})
 	}
 	s.load(records, 0, time.Time{})
 	s.applied(s.decide(nil, homeAt("n")))
@@ -40,7 +40,7 @@ func TestTheStateOfARemovedBoltIsNoPartOfAnother(t *testing.T) {
 		return "n", replica.Redundancy{Copies: 1}, d.Dropped([]string{stateapi.DropEntry("a", 2)})
 	}
 	s.applied(s.decide(nil, home))
-	s.applied(s.decide([]statestore.Report{{Report: replica.Report{Def: definition("a", 2), From: "n", Wanted: true}}}, home))
+	s.applied(s.decide([]statestore.Report{{Def: definition("a", 2), From: "n", Wanted: true}}, home))
 	var left []string
 	for name := range s.records {
 		left = append(left, name.Component)

@@ -44,11 +44,11 @@ func TestAnEmptiedHostIsTheLastToGetReplicas(t *testing.T) {
 
 func TestTheOnlyHostThatStaysGetsTheReplicaOfAPrimaryThatStops(t *testing.T) {
 	t.Parallel()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
 	s := newRecordSet()
-	s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
+	s.load([]statestore.Record{{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
-	}}}}, 0, time.Time{})
+	}}}, 0, time.Time{})
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}
 	s.exodus = exodusOf("ab", "")
 	s.exodus.leaving = s.exodus.drained
@@ -64,11 +64,11 @@ func TestTheOnlyHostThatStaysGetsTheReplicaOfAPrimaryThatStops(t *testing.T) {
 
 func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) {
 	t.Parallel()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
 	s := newRecordSet()
-	s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
+	s.load([]statestore.Record{{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
-	}}}}, 0, time.Time{})
+	}}}, 0, time.Time{})
 	round := func(live ...replica.Peer) (onB int, c replica.Config) {
 		s.live, s.exodus = nil, exodusOf("b", "")
 		for _, p := range live {
@@ -98,7 +98,7 @@ func TestAReplicaLeavesADrainedHostOnlyWhenItsSuccessorIsComplete(t *testing.T) 
 
 func TestADrainWaitsForTheStatesThatAnUpdateConverts(t *testing.T) {
 	for _, held := range []bool{false, true} {
-		renamed := &stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "old"}}
+		renamed := &stateapi.Definition{Topology: "words", Component: "old"}
 		if got := uses(&model.Topology{Code: &model.Code{}, Held: held}, renamed); got != held {
 			t.Errorf("held: %t, used: %t", held, got)
 		}
@@ -107,12 +107,12 @@ func TestADrainWaitsForTheStatesThatAnUpdateConverts(t *testing.T) {
 
 func TestAStateInOneFailureDomainImprovesWhileItsReplicaMovesOut(t *testing.T) {
 	t.Parallel()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
 	for domain, want := range map[string]bool{"n1": true, "n3": false} {
 		s := newRecordSet()
-		s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
+		s.load([]statestore.Record{{Def: def, Copies: 1, Config: replica.Config{
 			Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{{"c"}},
-		}}}}, 0, time.Time{})
+		}}}, 0, time.Time{})
 		s.live = []replica.Candidate{{Peer: "a", Domain: "n1"}, {Peer: "b", Domain: domain}, {Peer: "c", Domain: "n2"}}
 		safety := s.safety(func(*stateapi.Definition) bool { return true }, func(string) bool { return false })
 		if safety.Improving != want {

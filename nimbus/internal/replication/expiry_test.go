@@ -32,7 +32,7 @@ func TestTheStateOfATaskWithoutASlotDoesNotExpire(t *testing.T) {
 		s := newRecordSet()
 		s.wanted = func(d *stateapi.Definition) bool { return hasTask(c.t, d) }
 		w := replica.SetRecord{Def: stateapi.Definition{Name: stateapi.Name{Component: c.component}, Shards: 1}, Config: replica.Config{Epoch: 2, Owner: "a", Opened: true}}
-		report := statestore.Report{Report: replica.Report{From: "a", Epoch: 2, Gone: true, Expired: c.expired}}
+		report := statestore.Report{From: "a", Epoch: 2, Gone: true, Expired: c.expired}
 		if next := s.nextRecord(w, replica.View{}, []statestore.Report{report}, false); next.Exists() != c.stays {
 			t.Errorf("%s: %+v", name, next.Config)
 		}
@@ -69,7 +69,7 @@ func TestAStateInConflictDoesNotExpire(t *testing.T) {
 	s.runs = func(string) bool { return true }
 	config := replica.Config{Epoch: 2, Owner: "a", Opened: true, History: replica.History{ID: 1}}
 	w := replica.SetRecord{Def: stateapi.Definition{Shards: 1}, Config: config}
-	expired := []statestore.Report{{Report: replica.Report{From: "a", Epoch: 2, Gone: true, Expired: true}}}
+	expired := []statestore.Report{{From: "a", Epoch: 2, Gone: true, Expired: true}}
 	if s.nextRecord(w, replica.View{}, expired, false).Exists() {
 		t.Fatal("the state has not expired although it is in no conflict")
 	}

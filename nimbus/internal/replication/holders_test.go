@@ -31,10 +31,10 @@ func TestOnlyATaskThatHasMissedItsPrimaryReturns(t *testing.T) {
 		"it is moved later":     {{opened, "b", "a", ""}, {opened, "ab", "a", ""}, {opened, "ab", "b", ""}},
 		"it was killed":         {{opened, "b", "", ""}, {opened, "ab", "", ""}, {opened, "ab", "b", ""}},
 	} {
-		def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+		def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
 		s := newRecordSet()
 		for i, m := range moments {
-			s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Config: m.config}}}, 0, time.Time{})
+			s.load([]statestore.Record{{Def: def, Config: m.config}}, 0, time.Time{})
 			s.live = nil
 			for _, host := range m.live {
 				s.live = append(s.live, replica.Candidate{Peer: replica.Peer(host)})

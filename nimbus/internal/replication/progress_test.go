@@ -76,10 +76,10 @@ func TestOnlyTheStatesOfAMigrationCountAsItsProgress(t *testing.T) {
 		return wc
 	}
 	moving := stateapi.Name{Topology: "wc", Component: "count"}
-	rc := &Controller{Deps: Deps{States: reportedWork{byNode: map[string][]statestore.StateWork{
+	rc := &Controller{States: reportedWork{byNode: map[string][]statestore.StateWork{
 		"a": {{State: moving, Done: 1}},
 		"b": {{State: moving, Done: 20}, {State: stateapi.Name{Topology: "other", Component: "count"}, Done: 300}},
-	}}}}
+	}}}
 	m := &model.Migration{Before: on("a"), After: on("b")}
 	rc.followMigration(t.Context(), m)
 	if copied := m.Copied.Load(); copied != 20 {

@@ -270,7 +270,7 @@ func (s *recordSet) ensureRecord(def stateapi.Definition) {
 	if s.records[def.Name] == nil {
 		removal := s.removals[def.Name]
 		w := replica.SetRecord{Def: def, Copies: s.site.Copies, Data: s.site.Data, Discarded: removal.Discarded, Gaps: removal.Gaps}
-		s.records[def.Name] = &knownRecord{Record: statestore.Record{Word: w}}
+		s.records[def.Name] = &knownRecord{Word: w}
 	}
 }
 

@@ -19,10 +19,10 @@ import (
 // TestARecordThatWasNotWrittenIsProposedAgain loses a replica host while writes to the cluster state fail.
 func TestARecordThatWasNotWrittenIsProposedAgain(t *testing.T) {
 	t.Parallel()
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
-	record := statestore.Record{Word: replica.SetRecord{Def: def, Copies: 1, Config: replica.Config{
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
+	record := statestore.Record{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
-	}}}
+	}}
 	s := newRecordSet()
 	home := func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
 		return "a", replica.Redundancy{Copies: 1}, false
@@ -51,10 +51,10 @@ func TestStatesOfOtherTasksAreForgotten(t *testing.T) {
 		return "a", replica.Redundancy{}, d.Dropped([]string{"count=6"})
 	}
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}}
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
-	s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 4, Shards: 1}
+	s.load([]statestore.Record{{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}, 0, time.Time{})
 	def.Tasks = 6
-	wanted := []statestore.Report{{Report: replica.Report{Def: def, From: "a", Wanted: true}}}
+	wanted := []statestore.Report{{Def: def, From: "a", Wanted: true}}
 	steps := s.decide(wanted, home)
 	if len(steps) != 1 || steps[0].New.Config.Owner != "" || len(steps[0].Answers) != 1 || len(steps[0].Tell) != 1 {
 		t.Fatalf("the state of four tasks: %+v", steps)
@@ -79,10 +79,10 @@ func TestANewStateWaitsOnlyForThoseOfItsOwnComponent(t *testing.T) {
 		s.sides = &sides{find: func(string) *model.Topology {
 			return &model.Topology{FirstTask: map[string]int64{"count": 1, "count/daily": 5}}
 		}}
-		def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
-		s.load([]statestore.Record{{Word: replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true}}}}, 0, time.Time{})
+		def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 4, Shards: 1}
+		s.load([]statestore.Record{{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true}}}, 0, time.Time{})
 		def.Component, def.Tasks = component, 3
-		steps := s.decide([]statestore.Report{{Report: replica.Report{Def: def, From: "a", Wanted: true}}}, homeAt("a"))
+		steps := s.decide([]statestore.Report{{Def: def, From: "a", Wanted: true}}, homeAt("a"))
 		if got := slices.ContainsFunc(steps, func(u statestore.Update) bool { return u.New.Def == def && u.New.Config.Owner == "a" }); got != opens {
 			t.Errorf("%s: opened is %v in %+v", component, got, steps)
 		}
@@ -111,7 +111,8 @@ func homeAt(node replica.Peer) func(*stateapi.Definition) (replica.Peer, replica
 
 func TestARecordWithAbsentHoldersIsRebuiltOnlyOnDemand(t *testing.T) {
 	t.Parallel()
-	def, now := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}, time.Now()
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
+	now := time.Now()
 	record := replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}}}
 	s := surveying(now, "b")
 	s.claims = map[stateapi.Name][]replica.Claim{def.Name: {{Def: def, From: "b", Stamp: record.Config.Stamp(), Record: &record, Replica: true}}}
@@ -129,8 +130,9 @@ func TestARecordWithAbsentHoldersIsRebuiltOnlyOnDemand(t *testing.T) {
 
 func TestTheReportOfADeadSupervisorHoldsNoTaskUp(t *testing.T) {
 	t.Parallel()
-	def, now := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}, time.Now()
-	reports := []statestore.Report{{Report: replica.Report{Def: def, From: "dead", Wanted: true}}, {Report: replica.Report{Def: def, From: "b", Wanted: true}}}
+	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1, Shards: 1}
+	now := time.Now()
+	reports := []statestore.Report{{Def: def, From: "dead", Wanted: true}, {Def: def, From: "b", Wanted: true}}
 	s := surveying(now, "b")
 	if steps := s.decide(reports, homeAt("b")); len(steps) > 0 {
 		t.Fatalf("before it could register: %+v", steps)
@@ -143,12 +145,12 @@ func TestTheReportOfADeadSupervisorHoldsNoTaskUp(t *testing.T) {
 
 func TestNoComponentGetsStatesOfTwoTaskCounts(t *testing.T) {
 	t.Parallel()
-	old := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 6, Shards: 1}
+	old := stateapi.Definition{Topology: "words", Component: "count", Tasks: 6, Shards: 1}
 	next := old
 	next.Task, next.Tasks = 1, 4
 	s := surveying(time.Now(), "b")
-	s.load([]statestore.Record{{Word: replica.SetRecord{Def: old, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
-	for _, step := range s.decide([]statestore.Report{{Report: replica.Report{Def: next, From: "b", Wanted: true}}}, homeAt("b")) {
+	s.load([]statestore.Record{{Def: old, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}, 0, time.Time{})
+	for _, step := range s.decide([]statestore.Report{{Def: next, From: "b", Wanted: true}}, homeAt("b")) {
 		if step.New.Def == next && step.New.Exists() {
 			t.Errorf("a state of 4 tasks begins beside one of 6: %+v", step.New)
 		}

@@ -30,7 +30,7 @@ func TestAStateGoesWhereItFits(t *testing.T) {
 	} {
 		e := scheduler.Executor{Start: 1, End: 1}
 		w := scheduler.Topology{ID: "t", Workers: 1, Executors: []scheduler.Executor{e}, Stateful: true, Spread: scheduler.Spread{Above: 1 << 20}}
-		w.Current = []scheduler.Current{{Placement: scheduler.Placement{Executor: e, Slot: scheduler.Slot{Node: c.on, Port: 1}}, Alive: c.on != "x"}}
+		w.Current = []scheduler.Current{{Executor: e, Slot: scheduler.Slot{Node: c.on, Port: 1}, Alive: c.on != "x"}}
 		if c.on == "x" {
 			w.States = map[scheduler.Executor]scheduler.State{e: {Lost: 800}}
 		}

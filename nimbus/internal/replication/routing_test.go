@@ -37,7 +37,7 @@ func TestAnOlderRecordLearnsItsGroupingAndASubmitMustKeepIt(t *testing.T) {
 	s := newRecordSet()
 	s.live = []replica.Candidate{{Peer: "n"}}
 	s.sides = &sides{find: func(string) *model.Topology { return running }}
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "t", Component: "count"}, Tasks: 2, Shards: 1}
+	def := stateapi.Definition{Topology: "t", Component: "count", Tasks: 2, Shards: 1}
 	record := replica.SetRecord{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "n", Opened: true}}
 	s.load([]statestore.Record{{Word: record}}, 0, time.Time{})
 	held := &model.Topology{Code: groupedBy("shop"), Held: true}

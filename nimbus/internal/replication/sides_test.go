@@ -54,7 +54,7 @@ func TestTheReplicasOfADataflowDivideTheHosts(t *testing.T) {
 func TestAStateLeavesTheOtherReplicasMachineOnlyWhenItHasAnother(t *testing.T) {
 	t.Parallel()
 	m, _ := modeltest.Dataflow("a:1", "c:1", "b:1", "d:1")
-	def := stateapi.Definition{Name: stateapi.Name{Topology: "flow", Component: "count"}, Shards: 1, Encoder: stateapi.DataflowEncoder}
+	def := stateapi.Definition{Topology: "flow", Component: "count", Shards: 1, Encoder: stateapi.DataflowEncoder}
 	live := (&sides{find: m.ByName, infos: m.Supervisors()}).mark(&def, []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}, {Peer: "d"}}, 1)
 	site := replica.Site{Shards: 1, Copies: 1, Live: live}
 	c, _ := replica.Config{Epoch: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Learners: [][]replica.Peer{nil}}.Repair(site)

@@ -162,10 +162,8 @@ func checkStatus(t *model.Topology) error {
 func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Versions, s *model.Submission, o order) (plan update.Plan, err error) {
 	history, next := historyOf(t, v), s.State
 	x := &model.Version{
-		Version: update.Version{
-			Number: history.Current().Number + 1, Kind: o.kind, Time: c.Now().UnixMilli(), By: o.by,
-			Client: clientMark(next.Code),
-		},
+		Number: history.Current().Number + 1, Kind: o.kind, Time: c.Now().UnixMilli(), By: o.by,
+		Client:  clientMark(next.Code),
 		Workers: next.Base.NumWorkers, Executors: next.Base.ComponentExecutors, Blobs: model.NamedBlobs(next.Code.Conf, next.Code.User),
 		Inactive: next.Base.Status == storm.TopologyStatus_INACTIVE,
 	}

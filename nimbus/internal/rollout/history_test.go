@@ -16,11 +16,11 @@ import (
 // historyAfter plays steps: "update", "scale", "fail", which fails the running version, "rollback", and "to=N".
 func historyAfter(t *testing.T, steps string) *model.Versions {
 	t.Helper()
-	v := &model.Versions{Name: "words", List: []model.Version{{Origin: 1, Version: update.Version{Number: 1}}}}
+	v := &model.Versions{Name: "words", List: []model.Version{{Origin: 1, Number: 1}}}
 	for step := range strings.FieldsSeq(steps) {
 		current := v.Current()
 		current.Status = update.Replaced
-		next := model.Version{Origin: current.Number + 1, Version: update.Version{Number: current.Number + 1, Kind: update.Updated}}
+		next := model.Version{Origin: current.Number + 1, Number: current.Number + 1, Kind: update.Updated}
 		restore := func(kind update.Kind, target *model.Version) {
 			next.Kind = kind
 			next.Origin = target.Origin

@@ -73,7 +73,7 @@ func (c *Controller) watchParts(ctx context.Context, watches *sync.WaitGroup) {
 
 // watchPart reports on a site part until it is healthy and the home must have its verdict, or until this Nimbus no longer leads.
 func (c *Controller) watchPart(ctx context.Context, id string) {
-	d := &driver{Controller: c, stage: stage{id: id, began: c.Now(), since: map[string]time.Time{}}}
+	d := &driver{Controller: c, id: id, began: c.Now(), since: map[string]time.Time{}}
 	for pause := healthPoll; clock.Wait(ctx, pause) == nil && c.Leader.Ready(); {
 		t := c.Model.ByID(id)
 		if !needsWatch(t) {

@@ -36,9 +36,9 @@ func TestRenames(t *testing.T) {
 		}
 	}
 	history := &model.Versions{List: []model.Version{
-		{Version: update.Version{Number: 1}},
-		{Version: update.Version{Number: 2}, Renamed: map[string]string{"a": "b"}},
-		{Version: update.Version{Number: 3}, Renamed: map[string]string{"b": "c"}},
+		{Number: 1},
+		{Number: 2, Renamed: map[string]string{"a": "b"}},
+		{Number: 3, Renamed: map[string]string{"b": "c"}},
 	}}
 	for i, name := range []string{"a", "b"} {
 		if got := restoreNames(history, &history.List[i], codeWith("c"), codeWith(name)); !maps.Equal(got, map[string]string{"c": name}) {

@@ -19,7 +19,7 @@ func spoutIn(id, site string) *model.Topology {
 	plan := multisite.Plan{Components: []multisite.Component{{ID: "events", First: 1, Last: 1}}, Placement: at}
 	return &model.Topology{
 		Code:      &model.Code{System: &storm.StormTopology{}},
-		MultiSite: &model.MultiSite{Record: multisite.Record{ID: id, Home: "eu", Plan: plan, Order: multisite.Order{Draining: true}}},
+		MultiSite: &model.MultiSite{ID: id, Home: "eu", Plan: plan, Order: multisite.Order{Draining: true}},
 	}
 }
 

@@ -123,7 +123,7 @@ func (d *driver) convertPart(ctx context.Context, t *model.Topology) error {
 		return nil
 	}
 	order := t.MultiSite.Conversion
-	x := &model.Version{Version: update.Version{ID: t.ID, Restores: order.Restores}, Renamed: order.Renamed}
+	x := &model.Version{ID: t.ID, Restores: order.Restores, Renamed: order.Renamed}
 	if order.Automatic {
 		x.Kind = update.Reverted
 	}

@@ -31,7 +31,7 @@ func counting(hub string, senders ...string) *model.Topology {
 	}
 	return &model.Topology{
 		Base: &storm.StormBase{Name: "job"}, Code: &model.Code{Conf: config.Conf{topology.ResumableKey: true}, User: &storm.StormTopology{Bolts: bolts}},
-		MultiSite: &model.MultiSite{Record: multisite.Record{Home: "eu", Plan: multisite.Plan{Placement: multisite.Placement{Members: append(senders, hub, "eu")}}}},
+		MultiSite: &model.MultiSite{Home: "eu", Plan: multisite.Plan{Placement: multisite.Placement{Members: append(senders, hub, "eu")}}},
 	}
 }
 

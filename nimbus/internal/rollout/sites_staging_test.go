@@ -41,10 +41,10 @@ func stagingOf(t *testing.T, home *stagingHome, next *model.Topology) func(after
 	running := spoutIn("a", "us")
 	running.MultiSite.Here = "eu"
 	next.MultiSite.Here = "eu"
-	d := &driver{Controller: &Controller{}, stage: stage{next: next, since: map[string]time.Time{}}}
+	d := &driver{Controller: &Controller{}, next: next, since: map[string]time.Time{}}
 	d.MultiSite = home
 	d.Sites = home
-	history := &model.Versions{Next: &model.Version{Version: update.Version{Kind: update.Updated}}}
+	history := &model.Versions{Next: &model.Version{Kind: update.Updated}}
 	return func(after time.Duration) string {
 		d.Now = func() time.Time { return time.Unix(1, 0).Add(after) }
 		waiting, err := d.awaitStaging(t.Context(), running, history)

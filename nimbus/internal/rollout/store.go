@@ -137,8 +137,9 @@ func historyOf(t *model.Topology, v *model.Versions) *model.Versions {
 	if t.Readable() {
 		client = clientMark(t.Code)
 	}
-	return &model.Versions{Name: t.Name(), List: []model.Version{{Origin: 1, Version: update.Version{
+	return &model.Versions{Name: t.Name(), List: []model.Version{{
+		Origin: 1,
 		Number: 1, ID: t.ID, Kind: update.Submitted, Time: int64(t.Base.GetLaunchTimeSecs()) * 1000, By: t.Base.GetOwner(), Status: update.Running,
 		Client: client,
-	}}}}
+	}}}
 }

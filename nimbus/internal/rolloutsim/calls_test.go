@@ -105,7 +105,7 @@ func (c *connection) hold(_ context.Context, scope relay.Scope, q relay.HoldRequ
 			c.w.fail("a cut of %v has commit %d of %d", r.Def.Name, own.commit, c.w.acked)
 		}
 		held = append(held, relay.CutState{
-			Definition: own.def, Progress: relay.Progress{Committed: &own.commit}, Commit: uint64(own.commit), Bytes: stateBytes,
+			Definition: own.def, Committed: &own.commit, Commit: uint64(own.commit), Bytes: stateBytes,
 		})
 	}
 	c.m.transfers[q.ID] = true

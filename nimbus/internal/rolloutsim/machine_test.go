@@ -203,7 +203,7 @@ func (w *world) work() {
 	var records []replica.SetRecord
 	for task := range t.TaskCount(component) {
 		def := stateapi.Definition{
-			Name: stateapi.Name{Topology: name, Owner: owner, Component: component, Task: task}, Tasks: t.TaskCount(component), Shards: shards, Encoder: "json",
+			Topology: name, Owner: owner, Component: component, Task: task, Tasks: t.TaskCount(component), Shards: shards, Encoder: "json",
 		}
 		if r := w.store.records[def.Name].Word; w.canCommit(w.machines[string(t.NodeOfState(&def))], def, r) {
 			records = append(records, r)

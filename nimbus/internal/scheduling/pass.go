@@ -161,8 +161,8 @@ func schedulerTopology(t *model.Topology, j model.Verdict, fromScratch bool) sch
 	}
 	place := func(id storm.ExecutorID, info *storm.NodeInfo) {
 		w.Current = append(w.Current, scheduler.Current{
-			Placement: scheduler.Placement{Executor: model.SchedulerExecutor(id), Slot: schedulerSlot(model.SlotOf(info))},
-			Alive:     t.Broken != nil || !j.IsDead(t.ID, id),
+			Executor: model.SchedulerExecutor(id), Slot: schedulerSlot(model.SlotOf(info)),
+			Alive: t.Broken != nil || !j.IsDead(t.ID, id),
 		})
 	}
 	for i, id := range t.Executors { // ascending, which saves the scheduler a sort

@@ -176,7 +176,7 @@ func (t *Triage) update(faults map[Subject]Fault, alive map[string]bool, now tim
 	for subject, fault := range faults {
 		h := t.histories[subject]
 		if h == nil {
-			h = &history{Case: Case{Subject: subject, Since: now}}
+			h = &history{Subject: subject, Since: now}
 			t.histories[subject] = h
 		}
 		if !h.Lasts() && !h.Aside {

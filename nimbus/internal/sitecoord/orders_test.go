@@ -44,7 +44,7 @@ func TestAnOrderIsStoredOnlyAfterItWasApplied(t *testing.T) {
 	store := sitestore.New(state)
 	m, wc := parttest.Model()
 	m.Update(wc.ID, func(next model.Topology) model.Topology {
-		next.MultiSite = &model.MultiSite{Record: multisite.Record{ID: wc.ID, Home: "us"}, Here: "eu"}
+		next.MultiSite = &model.MultiSite{ID: wc.ID, Home: "us", Here: "eu"}
 		return next
 	})
 	loop := &transitions{err: cluster.ErrUnreachable}

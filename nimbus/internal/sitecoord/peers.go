@@ -158,7 +158,7 @@ func (s *PeerService) Grant(ctx context.Context, change roster.GrantChange) (gra
 		before := r.Grants[change.Site]
 		p, err := r.Grant(listed, change)
 		isChanged = !reflect.DeepEqual(before, r.Grants[change.Site])
-		granted = roster.Granted{Site: change.Site, Grants: roster.Grants{May: p.Grants, Workers: p.Workers, MB: p.MB, User: p.User}}
+		granted = roster.Granted{Site: change.Site, May: p.Grants, Workers: p.Workers, MB: p.MB, User: p.User}
 		if certificate, unlisted := roster.FirstCertificate(p.PEM); unlisted == nil {
 			granted.Introducer = r.Members[p.Name].Introducer
 			granted.Fingerprint = sites.Fingerprint(certificate)

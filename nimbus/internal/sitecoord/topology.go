@@ -51,7 +51,7 @@ func (co *Coordinator) Plan(id, name, home string, placement multisite.Placement
 		return nil, apierr.Invalid("Topology %s asks for %d workers in site %s, whose %s is %d", name, workers, site.Name, config.NimbusSlotsPerTopology, limit)
 	}
 	host := cmp.Or(co.gateway.host(), co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host))
-	s := &model.MultiSite{Record: multisite.Record{ID: id, Home: home, Plan: plan, Host: host, Order: multisite.Order{Active: active}}, Here: site.Name}
+	s := &model.MultiSite{ID: id, Home: home, Plan: plan, Host: host, Order: multisite.Order{Active: active}, Here: site.Name}
 	nameStates(&s.Record, c.Conf)
 	describeCode(&s.Record, c)
 	planWindows(s, c)

@@ -67,7 +67,7 @@ func (s *Service) getEntries(ctx context.Context, asked relay.Scope, q inspect.G
 	if err != nil {
 		return inspect.Found{}, err
 	}
-	g := gathering{Found: inspect.Found{Scope: l.Scope}, budget: inspect.NewBudget(), encoders: map[relay.Task]string{}}
+	g := gathering{Scope: l.Scope, budget: inspect.NewBudget(), encoders: map[relay.Task]string{}}
 	byNode := map[string][]relay.Task{}
 	for i := range l.States {
 		state, task := &l.States[i], relay.TaskOf(l.States[i].Name)

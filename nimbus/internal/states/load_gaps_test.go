@@ -17,7 +17,7 @@ import (
 func TestALoadInheritsGaps(t *testing.T) {
 	t.Parallel()
 	def := func(component string) stateapi.Definition {
-		return stateapi.Definition{Name: stateapi.Name{Component: component}}
+		return stateapi.Definition{Component: component}
 	}
 	early := replica.InputGap{Cause: replica.GapUnused, From: 10, Until: 20}
 	late := replica.InputGap{Cause: replica.GapLost, Until: 90}

@@ -57,8 +57,8 @@ func LargeResourceCase(supervisors, topologies int) (*ResourceCase, error) {
 	c := &ResourceCase{Conf: config.Conf{}}
 	for i := range supervisors {
 		c.Supervisors = append(c.Supervisors, ResourceSupervisor{
-			Supervisor: Supervisor{ID: fmt.Sprintf("sup-%04d", i), Host: fmt.Sprintf("host-%04d", i), Ports: []int32{6700, 6701, 6702, 6703}},
-			Rack:       fmt.Sprintf("rack-%02d", i/40), Resources: map[string]float64{"memory.mb": float64(4096 * (1 + i%2)), "cpu.pcore.percent": 800},
+			ID: fmt.Sprintf("sup-%04d", i), Host: fmt.Sprintf("host-%04d", i), Ports: []int32{6700, 6701, 6702, 6703},
+			Rack: fmt.Sprintf("rack-%02d", i/40), Resources: map[string]float64{"memory.mb": float64(4096 * (1 + i%2)), "cpu.pcore.percent": 800},
 		})
 	}
 	for i := range topologies {
@@ -140,8 +140,8 @@ func (g *generator) drawConf() {
 func (g *generator) addSupervisor() {
 	g.drawn++
 	s := ResourceSupervisor{
-		Supervisor: Supervisor{ID: fmt.Sprintf("s%c", 'a'+g.drawn), Host: fmt.Sprint("host", g.drawn)},
-		Resources:  map[string]float64{"memory.mb": pick(g, 1024.0, 2048, 4096, 4096, 8192), "cpu.pcore.percent": pick(g, 100.0, 400, 400, 800)},
+		ID: fmt.Sprintf("s%c", 'a'+g.drawn), Host: fmt.Sprint("host", g.drawn),
+		Resources: map[string]float64{"memory.mb": pick(g, 1024.0, 2048, 4096, 4096, 8192), "cpu.pcore.percent": pick(g, 100.0, 400, 400, 800)},
 	}
 	for port := range 1 + g.Int32N(6) {
 		s.Ports = append(s.Ports, 6700+port)

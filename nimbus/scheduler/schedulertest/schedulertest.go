@@ -58,11 +58,9 @@ func (c Case) Input() scheduler.Input {
 		}
 		for _, l := range t.Current {
 			st.Current = append(st.Current, scheduler.Current{
-				Placement: scheduler.Placement{
-					Executor: scheduler.Executor{Start: l.Start, End: l.End},
-					Slot:     scheduler.Slot{Node: l.Node, Port: l.Port},
-				},
-				Alive: l.Alive,
+				Executor: scheduler.Executor{Start: l.Start, End: l.End},
+				Slot:     scheduler.Slot{Node: l.Node, Port: l.Port},
+				Alive:    l.Alive,
 			})
 		}
 		in.Topologies = append(in.Topologies, st)

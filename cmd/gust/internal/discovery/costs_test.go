@@ -18,7 +18,7 @@ func TestAFieldHasTheCostOfItsSlowestTask(t *testing.T) {
 	r := Report{Components: map[string]*Component{"count": {Fields: []Field{{Path: "m", How: "compact map"}, {Path: "s", How: "snapshot"}}}}}
 	var parts []inspect.Part
 	for _, catalog := range []string{"m\t1\t\tmap\t7 20 70\ns\t0\t\tsnapshot\t900 1500 40\n", "m\t1\t\tmap\t9 30 90\ns\t0\t\tsnapshot\n", "damaged"} {
-		parts = append(parts, inspect.Part{Task: relay.Task{Component: "count/fields"}, Encoder: fieldstate.Encoder, Entries: []inspect.Raw{{Value: []byte(catalog)}}})
+		parts = append(parts, inspect.Part{Component: "count/fields", Encoder: fieldstate.Encoder, Entries: []inspect.Raw{{Value: []byte(catalog)}}})
 	}
 	r.addCosts(parts)
 	for _, want := range []string{

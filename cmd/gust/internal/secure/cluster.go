@@ -220,7 +220,7 @@ type Entry struct {
 
 // List returns the authority, the hosts and the users, including those that are revoked.
 func (c *Cluster) List() []Entry {
-	entries := []Entry{{Member: Member{Kind: Authority, Name: c.main.Certificate.Subject.CommonName}, Expires: c.main.Certificate.NotAfter}}
+	entries := []Entry{{Kind: Authority, Name: c.main.Certificate.Subject.CommonName, Expires: c.main.Certificate.NotAfter}}
 	for _, m := range c.record.Members {
 		entries = append(entries, c.entry(m))
 	}

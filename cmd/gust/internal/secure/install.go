@@ -81,9 +81,10 @@ func Install(from, confDir string, owner *user.User) (Installed, error) {
 	if confDir, err = filepath.Abs(confDir); err != nil {
 		return Installed{}, err
 	}
-	in := &installation{from: from, owner: owner, Installed: Installed{
+	in := &installation{
+		from: from, owner: owner,
 		Kind: kind, ConfDir: confDir, Stores: filepath.Join(confDir, storesDir), Replaced: []string{}, Kept: []string{}, Backups: []string{},
-	}}
+	}
 	for _, step := range []func() error{in.checkTarget, in.planConf, in.planStores, in.write} {
 		if err := step(); err != nil {
 			return Installed{}, err

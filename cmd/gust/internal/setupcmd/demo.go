@@ -253,7 +253,7 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemoncmd.DaemonSetting
 // submit runs "storm jar" against the demo's own conf.
 func (r demo) submit(ctx context.Context, d *daemoncmd.DaemonSettings, sources config.Sources) error {
 	line := stormcmd.JarLine{
-		Settings: command.Settings{StormHome: sources.StormHome, ReadDir: sources.ConfDir, Options: r.options}, ConfDir: sources.ConfDir,
+		StormHome: sources.StormHome, ReadDir: sources.ConfDir, Options: r.options, ConfDir: sources.ConfDir,
 		Jar: r.jar, Class: r.class, Args: []string{demoName, filepath.Join(r.dir, "out")},
 		JvmOptions: []string{"-XX:TieredStopAtLevel=1"}, // the client ends before the optimizing compiler would pay off
 		Quiet:      d.Level != "debug",

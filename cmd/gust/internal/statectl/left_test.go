@@ -17,7 +17,7 @@ import (
 
 func TestARemovalNamesWhatIsLeft(t *testing.T) {
 	line := func(host, topology, component string, tasks ...int32) stateview.Line {
-		return stateview.Line{Host: host, StateComponent: statestore.StateComponent{Topology: topology, Component: component, Here: tasks}}
+		return stateview.Line{Host: host, Topology: topology, Component: component, Here: tasks}
 	}
 	reports := []stateview.Line{
 		line("here", "words", "count/fields", 0), line("there", "words", "count/fields", 1, 2),

@@ -24,7 +24,7 @@ func TestADataflowIsPrintedAsText(t *testing.T) {
 		d.Splits = append(d.Splits, monitor.Split{SplitName: name, Progress: behind, Backlog: new(int64(42)), Holding: true})
 	}
 	var out strings.Builder
-	if err := PrintTopology(&out, &monitor.Flow{Topology: monitor.Topology{Time: 1}, Dataflow: d}); err != nil {
+	if err := PrintTopology(&out, &monitor.Flow{Time: 1, Dataflow: d}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{

@@ -15,7 +15,7 @@ func TestUnknownFiguresAreNotZero(t *testing.T) {
 	rates := monitor.Rates{Emitted: 5, Unknown: monitor.UnknownRates{Latency: true, Capacity: true}}
 	var out strings.Builder
 	err := PrintTopology(&out, &monitor.Flow{
-		Topology:   monitor.Topology{Time: 1, Rates: rates},
+		Time: 1, Rates: rates,
 		Components: []monitor.Component{{ID: "words", Kind: monitor.Spout, Executors: 1, Rates: rates}},
 		Edges:      []monitor.Edge{{Grouping: "shuffle", Silent: true}},
 	})

@@ -40,10 +40,10 @@ func TestADrainNamesWhatMayExistOnlyOnTheHost(t *testing.T) {
 	t.Parallel()
 	hosts := daemonHosts{nimbus: []string{"n"}, gateway: []string{"g"}}
 	problems := []monitor.Problem{
-		{Kind: "gateway-data", Where: monitor.Where{Host: "unlisted"}, What: "tuples"},
+		{Kind: "gateway-data", Host: "unlisted", What: "tuples"},
 		{Kind: "standby-behind", What: "mirror"},
 		{Kind: "blobs-under-replicated", What: "blobs"},
-		{Kind: "clock-skew", Where: monitor.Where{Host: "n"}, What: "clock"},
+		{Kind: "clock-skew", Host: "n", What: "clock"},
 	}
 	for host, want := range map[string]string{"unlisted": "tuples", "g": "mirror", "n": "blobs"} {
 		if got := hosts.dataOn(func(other string) bool { return other == host }, problems); len(got) != 1 || !strings.Contains(got[0], want) {

@@ -39,7 +39,7 @@ func newStore(t *testing.T, root string, nodes map[string]string) Store {
 			t.Error(err)
 		}
 	})
-	s := Store{Location: Location{Servers: []string{addr.String()}, Root: root}}
+	s := Store{Servers: []string{addr.String()}, Root: root}
 	s.Conn = dial(t, s, "")
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		put(t, s, name, nodes[name])

@@ -45,18 +45,20 @@ type cluster struct {
 // start starts the daemons of some machines from a binary, or from today's build if that is "".
 func start(t *testing.T, binary string, machines int) cluster {
 	t.Helper()
-	c := cluster{t: t, acked: filepath.Join(t.TempDir(), "acked")}
-	c.Cluster = rig.Start(t, rig.Options{
-		Supervisors: []string{"127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4"}[:machines],
-		Adjust: func(o *gustcluster.Options) {
-			o.JVMs = gustcluster.NoJVMs
-			o.Binary = binary
-		},
-		More: []string{
-			"gust.update.healthy.secs: 2", fmt.Sprint("gust.state.shards: ", shards),
-			"nimbus.monitor.freq.secs: 1", "storm.zookeeper.session.timeout: 10000",
-		},
-	})
+	c := cluster{
+		t: t, acked: filepath.Join(t.TempDir(), "acked"),
+		Cluster: rig.Start(t, rig.Options{
+			Supervisors: []string{"127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4"}[:machines],
+			Adjust: func(o *gustcluster.Options) {
+				o.JVMs = gustcluster.NoJVMs
+				o.Binary = binary
+			},
+			More: []string{
+				"gust.update.healthy.secs: 2", fmt.Sprint("gust.state.shards: ", shards),
+				"nimbus.monitor.freq.secs: 1", "storm.zookeeper.session.timeout: 10000",
+			},
+		}),
+	}
 	c.states = c.States()
 	c.Must(os.WriteFile(c.acked, nil, 0o600))
 	return c
@@ -192,7 +194,7 @@ func readKeys(ctx context.Context, nimbus relay.Caller, tasks int, into map[stri
 	if len(cut.States) != tasks {
 		return fmt.Errorf("there are %d states instead of %d", len(cut.States), tasks)
 	}
-	add := func(key, _ []byte) error { //nolint:unparam // its callers take an error
+	add := func(key, _ []byte) error {
 		into[string(key)] = true
 		return nil
 	}

@@ -16,12 +16,12 @@ import (
 
 // echo returns a format that reads each record as the texts of its schemas.
 func echo(settings Settings) *Format[string] {
-	return &Format[string]{Settings: settings, Codec: Codec[string]{Decoder: func(schema string, referenced []string) (Decode[string], error) {
+	return &Format[string]{Settings: settings, Decoder: func(schema string, referenced []string) (Decode[string], error) {
 		return func(_ []byte, value *string, _ *Memory) error {
 			*value = strings.Join(append(referenced, schema), " ")
 			return nil
 		}, nil
-	}}}
+	}}
 }
 
 func serve(t *testing.T, handler http.HandlerFunc) string {
