@@ -9,7 +9,6 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/bridge"
 	"github.com/gust-stream/gust/federation/stream"
-	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/multilang/component"
 )
 

@@ -25,7 +25,6 @@ import (
 
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/stateapi"
 )
 
 // states holds the records of each task.

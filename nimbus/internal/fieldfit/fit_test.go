@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/fieldfit"
 )

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/fieldfit"
 	"github.com/gust-stream/gust/topology/engine/classfile"

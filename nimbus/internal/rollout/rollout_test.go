@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"

@@ -10,7 +10,6 @@ import (
 
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/state/inspect"
-	"github.com/gust-stream/gust/internal/state/relay"
 )
 
 func TestAFieldHasTheCostOfItsSlowestTask(t *testing.T) {

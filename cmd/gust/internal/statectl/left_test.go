@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/stateapi"
 )
