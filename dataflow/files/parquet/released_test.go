@@ -161,8 +161,7 @@ func TestOldAndNewFilesAreReadTogether(t *testing.T) {
 		dataflow.Result[string, int64]
 		oldRow
 	}
-	r := row{Tags: []string{"a", "b"}, Items: []item{{1, []int32{2}}, {}}, Sizes: map[string][]int64{"k": {3}}}
-	r.Start = time.UnixMilli(1_774_825_200_001)
-	r.End = r.Start.Add(time.Hour)
+	start := time.UnixMilli(1_774_825_200_001)
+	r := row{Start: start, End: start.Add(time.Hour), Tags: []string{"a", "b"}, Items: []item{{1, []int32{2}}, {}}, Sizes: map[string][]int64{"k": {3}}}
 	readTogether(t, conformtest.Python(t), r, "read_pyarrow", "read_duckdb")
 }
