@@ -61,7 +61,7 @@ func NeedJava(tb testing.TB) {
 	NeedProgram(tb, "javac", "make setup")
 }
 
-// UseJava17 makes Java 17 the JDK of all processes that the test starts. Storm 2.8.3 cannot log in on Java 24 or later.
+// UseJava17 makes Java 17 the JDK of all processes that the test starts. Storm 2.8.3 and Spark 4.1 cannot log in on Java 24 or later.
 func UseJava17(tb testing.TB) {
 	tb.Helper()
 	home, err := filepath.EvalSymlinks(NeedPart(tb, "build/jdk-17", "make jres"))

@@ -65,6 +65,7 @@ func Java(tb testing.TB) Oracle {
 // Spark returns the oracle that reads Parquet files with Apache Spark.
 func Spark(tb testing.TB) Oracle {
 	tb.Helper()
+	testbed.UseJava17(tb)
 	return java(tb, testbed.NeedPart(tb, "build/connectors/spark", "make spark"), "SparkOracle.java",
 		"--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-opens=java.base/sun.util.calendar=ALL-UNNAMED",
 		"-Djava.io.tmpdir="+tb.TempDir())
