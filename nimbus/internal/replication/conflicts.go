@@ -119,7 +119,7 @@ func wasRebuilt(old, next replica.SetRecord, claims []replica.Claim) bool {
 }
 
 // dropSettled removes the claims that the records account for, and the removals that are older than the retention time. A claim on data
-// never expires. Each term begins the time of a removal again, because supervisors that were down with Nimbus may still hold the data.
+// never expires. A new leader keeps each removal for a full retention time, because supervisors that were down may still hold the data.
 func (rc *Controller) dropSettled(ctx context.Context, s *recordSet) error {
 	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
 	expired := func(millis int64) bool { return retain > 0 && rc.Now().Sub(time.UnixMilli(millis)) > retain }
