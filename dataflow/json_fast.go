@@ -58,7 +58,7 @@ func hasJSONRules(t reflect.Type) bool {
 		t == reflect.TypeFor[json.Number]()
 }
 
-// jsonObjectOf returns nil unless t is a struct with distinct, plain names, and without embedded fields or the option "string".
+// jsonObjectOf returns nil unless t is a struct with distinct, plain names, without embedded fields, and without options that affect reading.
 func jsonObjectOf(t reflect.Type) *jsonObject {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.@$"
 	if t.Kind() != reflect.Struct || hasJSONRules(t) {
@@ -73,7 +73,7 @@ func jsonObjectOf(t reflect.Type) *jsonObject {
 		}
 		name, options, _ := strings.Cut(tag, ",")
 		name = cmp.Or(name, f.Name)
-		if f.Anonymous || strings.Contains(options, "string") || strings.Trim(name, plain) != "" || o.find([]byte(name)) != nil ||
+		if f.Anonymous || affectsReading(options) || strings.Trim(name, plain) != "" || o.find([]byte(name)) != nil ||
 			f.Type.Name() == "" && hasJSONRules(f.Type) {
 			return nil
 		}
@@ -93,6 +93,16 @@ func jsonObjectOf(t reflect.Type) *jsonObject {
 		o.fields = append(o.fields, field)
 	}
 	return o
+}
+
+// affectsReading reports whether the options of a tag may change how a field is read. A release of Go can add such an option.
+func affectsReading(options string) bool {
+	for option := range strings.SplitSeq(options, ",") {
+		if !slices.Contains([]string{"", "omitempty", "omitzero"}, option) {
+			return true
+		}
+	}
+	return false
 }
 
 // find returns the field for a name in ASCII, or nil.

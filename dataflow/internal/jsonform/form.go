@@ -149,7 +149,8 @@ func (f *Form) Unmarshal(data []byte, v reflect.Value, unmarshal func(data []byt
 	return cmp.Or(err, f.read.copy(v, shown.Elem(), false))
 }
 
-// Members returns the names by which a struct, or a pointer to one, is filled. It returns nil for other types, and for one that reads itself.
+// Members returns the names by which a struct, or a pointer to one, is filled. It returns nil for other types, and for one that reads itself
+// or takes any name.
 func Members(t *gotype.Type) (names []string) {
 	if t.Go.Kind() == reflect.Pointer {
 		t = t.Elem
@@ -159,6 +160,9 @@ func Members(t *gotype.Type) (names []string) {
 	}
 	fields, _ := fieldsOf(t) // Form.ReadErr has the error.
 	for _, f := range fields {
+		if embeds(f) {
+			return nil
+		}
 		names = append(names, f.Name)
 	}
 	return names

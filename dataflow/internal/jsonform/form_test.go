@@ -3,6 +3,8 @@
 package jsonform_test
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"math/big"
 	"net/url"
@@ -45,6 +47,46 @@ func TestPartsThatTheLibraryDoesNotSee(t *testing.T) {
 		t.Errorf("got %s and %v", text, err)
 	}
 	roundTrip(t, visit{Page: "home"}, `{"Page":"home"}`)
+}
+
+func TestTheOptionEmbed(t *testing.T) {
+	type place struct{ City string }
+	type nested struct {
+		ID    int
+		Place place `json:",embed"`
+	}
+	type open struct {
+		ID   int
+		Rest map[string]string `json:",embed"`
+	}
+	type mirrored struct {
+		Sums  map[string]big.Int
+		Place place             `json:",embed"`
+		Rest  map[string]string `json:",embed"`
+	}
+	rest := map[string]string{"tier": "gold"}
+	roundTrip(t, nested{1, place{"Oslo"}}, `{"ID":1,"City":"Oslo"}`)
+	roundTrip(t, open{1, rest}, `{"ID":1,"tier":"gold"}`)
+	roundTrip(t, mirrored{map[string]big.Int{"a": *big.NewInt(12)}, place{"Oslo"}, rest}, `{"Sums":{"a":12},"City":"Oslo","tier":"gold"}`)
+	if got := jsonform.Members(gotype.For[nested]()); !reflect.DeepEqual(got, []string{"ID", "City"}) {
+		t.Errorf("the members are %q", got)
+	}
+	if got := jsonform.Members(gotype.For[open]()); got != nil {
+		t.Errorf("a struct that takes any name has the members %q", got)
+	}
+}
+
+func TestTheOptionCase(t *testing.T) {
+	type order struct {
+		UserID int `json:",case:ignore"`
+		Total  int `json:",case:strict"`
+		Items  int
+	}
+	text := []byte(`{"user_id":7,"total":3,"items":2}`)
+	var got, want order
+	if err := errors.Join(dataflow.JSON[order]().Decode(text, &got), json.Unmarshal(text, &want)); err != nil || got != want {
+		t.Errorf("got %+v and %v, but package encoding/json reads %+v", got, err, want)
+	}
 }
 
 func TestRefusals(t *testing.T) {

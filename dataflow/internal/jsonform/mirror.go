@@ -191,7 +191,7 @@ func needsAddress(t *gotype.Type) bool {
 // fieldsOf returns the members of an object. Those of a key that hides some are sorted, and have no options and no embedding, because
 // that is how the keys of results have always been written.
 func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
-	rules := gotype.Rules{Tags: []string{"json"}}
+	rules := gotype.Rules{Tags: []string{"json"}, Inline: func(f gotype.Field) bool { return f.Promotes() || embeds(f) }}
 	if !hides(t) {
 		return gotype.Dominant(t.Fields(rules), func(a, b gotype.Field) int { return cmp.Or(gotype.ByDepth(a, b), gotype.ByTag(a, b)) })
 	}
@@ -203,6 +203,9 @@ func fieldsOf(t *gotype.Type) ([]gotype.Field, error) {
 	slices.SortStableFunc(fields, func(a, b gotype.Field) int { return strings.Compare(a.Name, b.Name) })
 	return fields, gotype.Unique(fields)
 }
+
+// embeds reports whether the option "embed" puts the members of a field into the enclosing object. Such a map takes all other members.
+func embeds(f gotype.Field) bool { return !f.Named && f.Options.Has("embed") }
 
 // hides reports whether a struct in a key, or a struct or an array within it, has a field that is not exported.
 func hides(t *gotype.Type) bool {
@@ -261,6 +264,9 @@ func (d mirrors) ofFields(fields []gotype.Field, addressable, needed bool) (_ *m
 }
 
 func tagOf(f gotype.Field) reflect.StructTag {
+	if embeds(f) {
+		return `json:",embed"`
+	}
 	names := make([]string, len(f.Options))
 	for i, option := range f.Options {
 		names[i] = option.Name
