@@ -70,6 +70,14 @@ func UseJava17(tb testing.TB) {
 	tb.Setenv("PATH", filepath.Join(home, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 }
 
+// UseOlderStorm makes an older release the Storm home of all processes that the test starts. Before 2.8.1, Storm cannot call Nimbus on
+// Java 24 or later, so they also get Java 17.
+func UseOlderStorm(tb testing.TB, release string) {
+	tb.Helper()
+	tb.Setenv("GUST_STORM_HOME", NeedPart(tb, "build/storm-home/"+release, "make storm-older"))
+	UseJava17(tb)
+}
+
 // Need returns the path of a downloaded part. find is [Home], [Stock], or another function that calls [Find].
 func Need(tb testing.TB, find func() (string, error)) string {
 	tb.Helper()

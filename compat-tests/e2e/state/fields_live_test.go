@@ -7,7 +7,6 @@
 package state
 
 import (
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,9 +55,7 @@ func TestFieldsOfAUser(t *testing.T) { javaWorkersOfAUser(t, plainFields) }
 func TestFieldsOnOlderStorm(t *testing.T) {
 	for _, release := range []string{"2.2.1", "2.4.0", "2.6.4"} {
 		t.Run(release, func(t *testing.T) {
-			t.Setenv("GUST_STORM_HOME", testbed.Need(t, func() (string, error) {
-				return testbed.Find("", filepath.Join("build", "storm-home", release), "lib-worker", "make storm-older")
-			}))
+			testbed.UseOlderStorm(t, release)
 			boltsOn(t, gustcluster.NewDev(t, "gust.worker.cds.enabled: false")).fieldsSurviveKills()
 		})
 	}

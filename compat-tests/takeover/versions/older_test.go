@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/compat-tests/takeover/versions/facts"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestOlderHome runs the workers of an older release: they ack, come back after a kill -9, and are started anew by a
@@ -22,7 +23,7 @@ import (
 func TestOlderHome(t *testing.T) {
 	for _, version := range []string{"2.4.0", "2.6.4"} {
 		t.Run(version, func(t *testing.T) {
-			useHome(t, version)
+			testbed.UseOlderStorm(t, version)
 			cluster := gustcluster.NewDev(t)
 			s := open(t, cluster)
 			client := s.ask(t)
@@ -67,7 +68,7 @@ func TestOlderClient(t *testing.T) {
 			continue
 		}
 		t.Run(version, func(t *testing.T) {
-			useHome(t, version)
+			testbed.UseOlderStorm(t, version)
 			w := s.submit(t, "WordCount", "by-"+strings.ReplaceAll(version, ".", "-"), nil)
 			pid := w.acking(t)
 			if got := w.facts(t, pid); got.Storm != harness.Version {

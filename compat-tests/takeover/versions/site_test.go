@@ -41,12 +41,6 @@ type running struct {
 	hook    *facts.Hook
 }
 
-// useHome makes the harness take workers and clients from the Storm home of an older release.
-func useHome(t *testing.T, version string) {
-	t.Helper()
-	t.Setenv("GUST_STORM_HOME", testbed.NeedPart(t, "build/storm-home/"+version, "make storm-older"))
-}
-
 // open brings a cluster up for the length of the test.
 func open(t *testing.T, cluster *gustcluster.Site) running {
 	t.Helper()

@@ -57,7 +57,7 @@ func TestReleasesInOneCluster(t *testing.T) {
 	cluster := gustcluster.NewDev(t, more...)
 	w, results := work{running: open(t, cluster)}, t.TempDir()
 	for _, version := range versions {
-		useHome(t, version)
+		testbed.UseOlderStorm(t, version)
 		args := []string{"storm-" + strings.ReplaceAll(version, ".", "-"), filepath.Join(results, version)}
 		if _, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{Main: "Acking", Jar: jar, Args: args}); err != nil {
 			t.Fatal(err)

@@ -42,6 +42,13 @@ func CanLogIn(stormVersion string, java int) bool {
 	return java < 24 || slices.Compare(numbers(stormVersion), []int{2, 8, 6}) >= 0
 }
 
+// CanCallNimbus reports whether a Storm release can open a connection to Nimbus on a major version of Java. Before 2.8.1 it calls
+// Subject.getSubject even without authentication. A release whose number is unknown is assumed to work.
+func CanCallNimbus(stormVersion string, java int) bool {
+	version := numbers(stormVersion)
+	return java < 24 || len(version) == 0 || slices.Compare(version, []int{2, 8, 1}) >= 0
+}
+
 // FindJava returns the Java of $JAVA_HOME, or else of the PATH, as Storm chooses it. The error says why that one cannot
 // run a Storm release, and what to do.
 func FindJava(ctx context.Context, stormVersion string) (Java, error) {

@@ -57,6 +57,10 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 	if java.Major < 17 && in.Conf.String(config.TopologyStateProvider, "") == stormcli.GustProvider {
 		runs.note(Blocks, "gust's state provider needs Java 17", "Install Java 17 or newer, or set JAVA_HOME to one.")
 	}
+	if dir != "" && !stormhome.CanCallNimbus(in.Sources.StormVersion, java.Major) {
+		runs.note(Blocks, "on this Java, a Storm before 2.8.1 cannot call Nimbus, so it cannot submit a topology",
+			"Use Storm 2.8.1 or newer, or set JAVA_HOME to Java 21.")
+	}
 	if thriftauth.Authenticates(in.Conf, thriftauth.Nimbus) && !stormhome.CanLogIn(in.Sources.StormVersion, java.Major) {
 		runs.note(Blocks, "on this Java, the workers of a Storm before 2.8.6 cannot log in, so their heartbeats fail",
 			"Use Storm 2.8.6 or newer, or set JAVA_HOME to Java 21.")

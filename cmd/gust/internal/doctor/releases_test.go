@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -32,4 +33,20 @@ func TestFurtherReleases(t *testing.T) {
 	want(t, found[1], Works, "from the Storm home")
 	want(t, found[2], Blocks, "too old for Storm 3.0.0")
 	want(t, judgeSupervisor(&storm.SupervisorSummary{Version: "3.0.0"}, "2.8.3"), Blocks, "gust storm-home 3.0.0")
+}
+
+func TestAnOlderStormCannotSubmitOnANewJava(t *testing.T) {
+	t.Parallel()
+	in := input(t, config.Conf{})
+	in.Sources.StormHome = t.TempDir()
+	for _, c := range []struct {
+		storm   string
+		java    int
+		verdict Verdict
+		says    string
+	}{{"2.8.0", 24, Blocks, "cannot submit"}, {"2.8.1", 25, Works, "Java 25"}, {"2.4.0", 21, Works, "Java 21"}} {
+		in.Sources.StormVersion = c.storm
+		found := checkRuntime(in, stormhome.Java{Path: "java", Major: c.java}, nil, true)
+		want(t, found[1], c.verdict, c.says)
+	}
 }
