@@ -230,3 +230,19 @@ func TestSecondInstallationWaitsForTheFirst(t *testing.T) {
 		})
 	}
 }
+
+func TestTheCauseInTheErrorsOfEachMaven(t *testing.T) {
+	const failed = "Failed to execute goal on project storm-jar: Could not resolve dependencies for project gust:storm-jar:jar:1"
+	const missing = "Could not find artifact a:b:jar:1"
+	const advice = "Re-run Maven using the -X switch to enable full debug logging."
+	for want, lines := range map[string][]string{
+		missing: {failed + ": " + missing + " -> [Help 1]", "", advice},
+		"dependency: a:b:jar:1 (compile), " + missing: {
+			"BUILD FAILURE", failed, "dependency: a:b:jar:1 (compile)", "\t" + missing, "-> [Help 1]", "", advice,
+		},
+	} {
+		if got := MavenCause(lines); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -99,7 +100,7 @@ func (m *maven) follow(output io.Reader, state Progress) []string {
 				state.Files, state.Last = state.Files+1, path.Base(words[1])
 				m.progress(state)
 			}
-		} else if fault, ok := strings.CutPrefix(line, "[ERROR] "); ok && len(faults) < 20 {
+		} else if fault, ok := strings.CutPrefix(line, "[ERROR] "); ok && len(faults) < MaxMavenErrors {
 			faults = append(faults, fault)
 		} else if line != "" {
 			last = []string{line}
@@ -112,14 +113,37 @@ func (m *maven) follow(output io.Reader, state Progress) []string {
 	return faults
 }
 
+// MaxMavenErrors is how many of Maven's error lines are worth keeping.
+const MaxMavenErrors = 20
+
+// ownProject matches an error up to the name of gust's temporary project, which means nothing to the user.
+var ownProject = regexp.MustCompile(`^.* for project gust:[\w-]+:jar:1:?`)
+
+// MavenCause returns the first error among the lines that Maven logged after "[ERROR] ". Maven 3.8 writes an error on one line. Maven 3.10
+// writes it on several, after the line "BUILD FAILURE".
+func MavenCause(lines []string) string {
+	var parts []string
+	for _, line := range lines {
+		text, _, isLast := strings.Cut(line, "-> [Help")
+		text = strings.TrimSpace(ownProject.ReplaceAllString(text, ""))
+		if text != "" && text != "BUILD FAILURE" {
+			parts = append(parts, text)
+		}
+		if isLast {
+			break
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
 // explainMaven names the cause of a failure and the next step.
 func explainMaven(version string, lines []string) error {
 	text := strings.Join(lines, "\n")
 	says := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 	}
-	// Maven chains its causes on one line, with the first cause at the end.
-	cause, _, _ := strings.Cut(lines[0], " -> [Help")
+	// Maven puts the first cause at the end.
+	cause := MavenCause(lines)
 	if len(cause) > 200 {
 		cause = "..." + strings.ToValidUTF8(cause[len(cause)-200:], "")
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/format/yamlfile"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 const (
@@ -47,7 +48,7 @@ func (r Resolver) withMaven(ctx context.Context, p plan) ([]Artifact, error) {
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, log, log, time.Second
 	cmd.Env = append(os.Environ(), passwordVariable+"="+p.ProxyPassword)
 	if err := cmd.Run(); err != nil {
-		return nil, cmp.Or(ctx.Err(), fmt.Errorf("mvn failed: %s", cmp.Or(log.firstError, log.lastLine, err.Error())))
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("mvn failed: %s", cmp.Or(stormhome.MavenCause(log.faults), log.lastLine, err.Error())))
 	}
 	list, err := os.ReadFile(filepath.Join(dir, "list.txt"))
 	if err != nil {
@@ -202,8 +203,9 @@ func parseList(list string) ([]Artifact, error) {
 
 // mavenLog passes on the lines about downloaded JARs, and remembers why Maven failed.
 type mavenLog struct {
-	progress                      io.Writer
-	pending, firstError, lastLine string
+	progress          io.Writer
+	pending, lastLine string
+	faults            []string
 }
 
 func (m *mavenLog) Write(data []byte) (int, error) {
@@ -211,11 +213,8 @@ func (m *mavenLog) Write(data []byte) (int, error) {
 	m.pending = lines[len(lines)-1]
 	for _, line := range lines[:len(lines)-1] {
 		m.lastLine = line
-		if _, text, ok := strings.Cut(line, "[ERROR] "); ok && m.firstError == "" {
-			if _, cause, ok := strings.Cut(text, "gust:storm-jar:jar:1: "); ok { // the temporary project means nothing to the user
-				text = cause
-			}
-			m.firstError = strings.TrimSuffix(text, " -> [Help 1]")
+		if _, text, ok := strings.Cut(line, "[ERROR] "); ok && len(m.faults) < stormhome.MaxMavenErrors {
+			m.faults = append(m.faults, text)
 		}
 		if address, size, ok := strings.Cut(line, ".jar "); ok && strings.Contains(address, "Downloaded from ") {
 			fmt.Fprintln(m.progress, "Downloaded", filepath.Base(address)+".jar", size)
