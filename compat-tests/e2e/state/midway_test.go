@@ -175,7 +175,8 @@ func TestKillsInARecovery(t *testing.T) {
 			before := w.tables("next")
 			stop := w.askFor("next")
 			w.await("a part of the state to arrive", func() bool { return w.tables("next") > before+filled/8 })
-			if stop() {
+			stop() // A client can open the state before all keys have arrived, so its success says nothing.
+			if strings.Contains(w.site.Daemon("next").Output(), "state was recovered from its replicas") {
 				t.Fatal("the recovery was over before the fault")
 			}
 			c.fault(w)
