@@ -73,8 +73,9 @@ func jsonObjectOf(t reflect.Type) *jsonObject {
 		}
 		name, options, _ := strings.Cut(tag, ",")
 		name = cmp.Or(name, f.Name)
-		if f.Anonymous || affectsReading(options) || strings.Trim(name, plain) != "" || o.find([]byte(name)) != nil ||
-			f.Type.Name() == "" && hasJSONRules(f.Type) {
+		hasOddName := strings.Trim(name, plain) != "" || o.find([]byte(name)) != nil
+		hasOddType := f.Type.Name() == "" && hasJSONRules(f.Type)
+		if f.Anonymous || affectsReading(options) || hasOddName || hasOddType {
 			return nil
 		}
 		field := jsonField{name: name, of: f.Type, offset: f.Offset, bits: 8 * int(f.Type.Size())}
