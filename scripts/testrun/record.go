@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 )
 
@@ -35,17 +36,25 @@ type records struct {
 
 func openRecords(dir string, source *checkout) (*records, error) {
 	r := &records{file: filepath.Join(dir, "records.json"), source: source, byName: map[string]record{}}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	return r, r.read()
+}
+
+// read adds the records of the file, if there is one.
+func (r *records) read() error {
 	data, err := os.ReadFile(r.file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return r, os.MkdirAll(dir, 0o755)
+		return nil
 	}
 	if err == nil {
 		err = json.Unmarshal(data, &r.byName)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s, which may be deleted: %w", r.file, err)
+		return fmt.Errorf("read %s, which may be deleted: %w", r.file, err)
 	}
-	return r, nil
+	return nil
 }
 
 // last returns a job's last run, and whether its inputs are still the same.
@@ -60,8 +69,19 @@ func (r *records) longestFirst(jobs []job) {
 	slices.SortStableFunc(jobs, func(a, b job) int { return cmp.Compare(took(b), took(a)) })
 }
 
-// note stores a result at once, so that it outlasts an interruption.
+// note stores a result at once, so that it outlasts an interruption. It keeps the results that runs of other areas have stored meanwhile.
 func (r *records) note(result result) error {
+	lock, err := os.Open(filepath.Dir(r.file))
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return fmt.Errorf("lock %s: %w", lock.Name(), err)
+	}
+	if err := r.read(); err != nil {
+		return err
+	}
 	r.byName[result.name] = record{
 		Passed: result.err == nil, Took: result.took, LeftOut: result.leftOut,
 		Digest: r.source.digest(result.job, result.observed), Observed: result.observed,

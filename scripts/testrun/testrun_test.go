@@ -171,3 +171,18 @@ func TestTheWorkflowRunsEveryArea(t *testing.T) {
 		t.Errorf("the workflow lacks %q: %v", want, err)
 	}
 }
+
+func TestTwoRunsKeepEachOthersRecords(t *testing.T) {
+	logs := t.TempDir()
+	open := func() *records {
+		r, err := openRecords(logs, newCheckout(nil, nil))
+		testbed.Must(t, err)
+		return r
+	}
+	first := open()
+	second := open()
+	testbed.Must(t, first.note(result{job: job{name: "a"}}), second.note(result{job: job{name: "b"}}))
+	if kept := open().byName; !kept["a"].Passed || !kept["b"].Passed {
+		t.Errorf("the records are %+v", kept)
+	}
+}
