@@ -117,6 +117,9 @@ func sendToStorm(t *testing.T, secure workerauth.Secure) {
 func clean(t *testing.T, d *stockjava.Driver) {
 	t.Helper()
 	for line := range strings.SplitSeq(d.Log(), "\n") {
+		if strings.HasPrefix(line, "WARNING: ") { // Java itself warns that Kryo and Netty use restricted methods.
+			continue
+		}
 		if strings.Contains(line, "ERROR") || strings.Contains(line, "Exception") || strings.Contains(line, "WARN") {
 			t.Error("storm logs: " + line)
 		}
