@@ -56,6 +56,7 @@ func (s running) mustRun(t *testing.T, args ...string) string {
 func useStockWithHDFS(t *testing.T) {
 	t.Helper()
 	testbed.NeedPart(t, "build/storm-hdfs", "make storm-hdfs")
+	testbed.UseJava17(t) // The Hadoop of Storm 2.8.3 cannot log in on Java 24 or later.
 	root, err := testbed.Root()
 	noFault(t, err)
 	stock := testbed.Need(t, testbed.Stock)
