@@ -181,7 +181,7 @@ func TestTwoRunsKeepEachOthersRecords(t *testing.T) {
 	}
 	first := open()
 	second := open()
-	testbed.Must(t, first.note(result{job: job{name: "a"}}), second.note(result{job: job{name: "b"}}))
+	testbed.Must(t, first.note(result{name: "a"}), second.note(result{name: "b"}))
 	if kept := open().byName; !kept["a"].Passed || !kept["b"].Passed {
 		t.Errorf("the records are %+v", kept)
 	}
