@@ -131,6 +131,10 @@ func TestSmallVolumesNeitherFillUpNorKeepMembersFromRestarting(t *testing.T) {
 		}
 	}
 	l.create(0, "/last")
+	// A log is at least half of its limit, including the padding.
+	if snapshots := strings.Count(l.members[0].Output(), "Snapshotting:"); snapshots > volumeMB+16 {
+		t.Errorf("%d snapshots were taken for %d MB of writes", snapshots, volumeMB+16)
+	}
 
 	l.crash(0, 1, 2)
 	for host := range l.hosts {

@@ -46,6 +46,9 @@ const (
 	logsPerVolume = 16
 	minLogBytes   = 1 << 20
 	maxLogBytes   = 32 << 20
+	// ZooKeeper pads a log in steps of this part of its limit. The padding counts towards the limit, so a step of half the limit or more
+	// could cause a snapshot and a new log for each transaction.
+	paddingsPerLog = 8
 )
 
 // logLimit returns the size of the log at which ZooKeeper takes a snapshot at the latest.

@@ -61,7 +61,7 @@ func (m *Member) configure(conf config.Conf) error {
 		"maxClientCnxns": "0", "admin.enableServer": "false", "4lw.commands.whitelist": "srvr,ruok",
 		// A follower tries five times to reach its new leader. If it gives up before a busy leader listens, that waits for all of initLimit.
 		"leaderConnectDelayDuringRetryMs": "1000",
-		"dataDir":                         m.dir, "preAllocSize": "4096",
+		"dataDir":                         m.dir,
 		// Many hosts resolve their own name to a loopback address.
 		"quorumListenOnAllIPs": strconv.FormatBool(m.bind == ""),
 	}
@@ -91,6 +91,7 @@ func (m *Member) writeSettings() error {
 		return err
 	}
 	m.settings["snapSizeLimitInKb"] = strconv.FormatUint(logLimit(volume)>>10, 10)
+	m.settings["preAllocSize"] = strconv.FormatUint(logLimit(volume)/paddingsPerLog>>10, 10)
 	m.files[settingsFile] = formatProperties(m.settings)
 	for name, content := range m.files {
 		if err := m.write(name, content); err != nil {
