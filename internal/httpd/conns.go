@@ -50,7 +50,6 @@ func (c *conns) changed(conn net.Conn, state http.ConnState) {
 	if state == http.StateActive {
 		c.load.Requests.Add(1)
 	}
-	at := slices.Index(c.open, conn)
 	switch state {
 	case http.StateNew:
 		c.served.Add(1)
@@ -62,17 +61,22 @@ func (c *conns) changed(conn net.Conn, state http.ConnState) {
 			c.open = slices.Delete(c.open, oldest, oldest+1)
 		}
 	case http.StateActive, http.StateIdle:
-		if at >= 0 {
-			c.open = append(slices.Delete(c.open, at, at+1), conn)
-		}
+		c.touch(conn)
 	case http.StateClosed, http.StateHijacked:
-		if at >= 0 {
+		if at := slices.Index(c.open, conn); at >= 0 {
 			c.open = slices.Delete(c.open, at, at+1)
 			c.files.Give()
 		}
 		c.ends[conn]()
 		delete(c.ends, conn)
 		c.served.Done()
+	}
+}
+
+// touch makes a connection the last one to be closed for a new one. The caller holds mu.
+func (c *conns) touch(conn net.Conn) {
+	if at := slices.Index(c.open, conn); at >= 0 {
+		c.open = append(slices.Delete(c.open, at, at+1), conn)
 	}
 }
 

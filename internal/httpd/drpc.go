@@ -50,5 +50,6 @@ func Waiting(ctx context.Context) (done func()) {
 		t.conns.mu.Lock()
 		defer t.conns.mu.Unlock()
 		delete(t.conns.waiting, t.conn)
+		t.conns.touch(t.conn) // After a long wait it is the oldest, and would be closed before its answer is written.
 	}
 }

@@ -138,6 +138,39 @@ func TestIdlePeersKeepNobodyOut(t *testing.T) {
 	}
 }
 
+func TestTheEndOfAWaitCountsAsActivity(t *testing.T) {
+	t.Parallel()
+	step := make(chan struct{})
+	pause := func(ctx context.Context) {
+		for range 2 { // One step tells the test that the handler is here, and one lets the handler go on.
+			select {
+			case step <- struct{}{}:
+			case <-ctx.Done():
+			}
+		}
+	}
+	b := serve(t, Config{Timeout: time.Hour, MaxConns: 2}, nil, func(w http.ResponseWriter, r *http.Request) {
+		done := Waiting(r.Context())
+		pause(r.Context())
+		done()
+		pause(r.Context())
+		_, _ = io.WriteString(w, "the answer")
+	})
+	caller := b.send(head + "Connection: close\r\n\r\n")
+	<-step
+	first := b.send("")
+	second := b.send("")
+	b.ended(first) // The server has accepted the second one.
+	<-step
+	<-step
+	b.send("")
+	b.ended(second)
+	<-step
+	if got := b.ended(caller); !strings.HasSuffix(got, "the answer") {
+		t.Errorf("the caller got %q", got)
+	}
+}
+
 func TestSlowReadersAreCutOff(t *testing.T) {
 	t.Parallel()
 	const patience = time.Second
