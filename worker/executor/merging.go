@@ -153,6 +153,16 @@ func (t *task) lineUp(in *tuple.Tuple, own bool) int64 {
 	return held.number
 }
 
+// eachInLine visits the tuples in a task's line. A copy gets a tuple without its anchors, so no other place shows that its trees are alive.
+func (t *task) eachInLine(visit func(*tuple.Tuple)) {
+	if t.copying == nil {
+		return
+	}
+	for _, held := range t.copying.line {
+		visit(held.in)
+	}
+}
+
 // endTurn is a bolt's ack or fail with merge ordered; false says that the tuple is in no line, as a tick.
 func (c *core) endTurn(in *tuple.Tuple, outcome int64) bool {
 	held := c.turns[in]

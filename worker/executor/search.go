@@ -150,6 +150,9 @@ func (c *core) eachHeld(visit func(*tuple.Tuple)) {
 	for t := range c.turns {
 		visit(t)
 	}
+	for _, t := range c.tasks {
+		t.eachInLine(visit)
+	}
 	switch b := c.self.(type) {
 	case *bolt:
 		for _, t := range b.held {

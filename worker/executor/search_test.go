@@ -7,9 +7,12 @@ package executor_test
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/topology/scaleout"
+	"github.com/gust-stream/gust/worker/local"
 )
 
 // finish begins a search, waits until it has looked everywhere, and returns its sorted result.
@@ -71,5 +74,44 @@ func TestASearchWaitsForABusyBoltAndSeesItsEmits(t *testing.T) {
 	root := <-first
 	if found := b.finish([]int64{root, root + 1}, func() { close(goOn) }); !slices.Equal(found, []int64{root}) {
 		t.Errorf("got %d, want only the tree that has passed from one bolt to the next", found)
+	}
+}
+
+// A helper instance gets a tuple without its anchors, so only the line of the task shows that the tree is alive.
+func TestASearchFindsWhatAnOrderedTaskHasGivenToItsHelper(t *testing.T) {
+	t.Parallel()
+	const n = 10
+	roots := make(chan int64, n)
+	var executed atomic.Int32
+	top := component.NewTopology("ordered").Ackers(1).MessageTimeout(3600)
+	top.Set("gust.topology.copies", map[string]any{"slow": map[string]any{"merge": "ordered", "most": 1}})
+	top.Spout("spout", numbers(n, func(int) {})).Output("n")
+	top.Bolt("front", acks(func(in *component.Tuple, out *component.Output) {
+		roots <- in.Anchor.Root
+		if err := out.Emit(in, 1); err != nil {
+			t.Error(err)
+		}
+	})).Output("n").From("spout").Shuffle()
+	top.Bolt("slow", func() component.Bolt {
+		return &bolt{execute: func(*component.Tuple, *component.Output) error {
+			executed.Add(1)
+			return nil
+		}}
+	}).From("front").Shuffle()
+	b := build(t, top, local.Options{})
+	routes := scaleout.Routes{}
+	for task := range int32(8) {
+		routes[task] = scaleout.Route{Copies: 1, By: scaleout.ByRange}
+	}
+	b.SetRoutes(routes)
+	b.SetActive(true)
+	b.run()
+	b.eventually("the task and its helper have had all", func() bool { return executed.Load() == n })
+	var pending []int64
+	for range n {
+		pending = append(pending, <-roots)
+	}
+	if found := b.finish(pending, func() {}); len(found) != n {
+		t.Errorf("the search has found %d of %d trees", len(found), n)
 	}
 }
