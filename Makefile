@@ -23,8 +23,8 @@ export PATH := $(PATH):/usr/sbin:/sbin
 # Maven runs for seconds at a time, which is too short for the optimizing compiler to pay off.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
-# Only two areas install packages on a Debian root, and three need none of the parts for live tests.
-MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes)
+# Only two areas install packages on a Debian root, and three need few or none of the parts for live tests.
+MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes zookeeper jres)
 LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts spark crawler)
 # The benchmarks on Kubernetes need root, and so do their parts.
 KUBERNETES_BENCH_PARTS := $(if $(filter 0,$(shell id -u)),debian-root test-dist kubernetes)

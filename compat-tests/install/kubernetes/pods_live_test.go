@@ -208,6 +208,7 @@ func TestTheKeysOfASupervisorsPodControlNothingInAnEnsemble(t *testing.T) {
 
 func checkPodsKeys(t *testing.T, values string, zookeepers ...string) {
 	t.Helper()
+	testbed.UseJava17(t) // The image has it too.
 	names := append(slices.Clone(zookeepers), "nimbus-0", "gateway-0", "supervisor-0", "supervisor-1")
 	p := newPods(t, names...)
 	if len(zookeepers) > 1 {
