@@ -7,6 +7,7 @@ package files
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -50,6 +51,13 @@ func TestEachFileIsReadOnce(t *testing.T) {
 	testbed.Must(t, os.Remove(dir+"/link"))
 	save(t, twin, "c\nd\n")
 	run("[c d] <nil>")
+	read, err := os.Stat(twin)
+	testbed.Must(t, err)
+	copies, err := filepath.Glob(dir + "/out/part-*")
+	testbed.Must(t, err)
+	for _, output := range copies { // The job's own copy must not pass for the file under a new name.
+		testbed.Must(t, os.Chtimes(output, time.Time{}, read.ModTime()))
+	}
 	testbed.Must(t, os.Chtimes(save(t, twin, "c\ne\n"), time.Time{}, time.Now().Add(time.Minute)))
 	run("the same size, but other contents")
 }

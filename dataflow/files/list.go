@@ -126,21 +126,19 @@ func splitFor(v version, head uint32, byContents bool) dataflow.Split {
 }
 
 // ExcludeOutput receives the directories of the dataflow's file sinks when it is built.
-func (s *source[T]) ExcludeOutput(dirs []string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.outputs = dirs
-}
+func (s *source[T]) ExcludeOutput(dirs []string) { s.outputs.Store(&dirs) }
 
 // isOutput reports whether a file has the directory and the name of the dataflow's own output.
 func (s *source[T]) isOutput(path string) bool {
 	if named, _ := filepath.Match("part-??????????-[0-9]*-????????????*", filepath.Base(path)); !named {
 		return false
 	}
+	outputs := s.outputs.Load()
+	if outputs == nil {
+		return false
+	}
 	parent, err := os.Stat(filepath.Dir(path))
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return err == nil && slices.ContainsFunc(s.outputs, func(dir string) bool {
+	return err == nil && slices.ContainsFunc(*outputs, func(dir string) bool {
 		info, err := os.Stat(dir)
 		return err == nil && os.SameFile(info, parent)
 	})

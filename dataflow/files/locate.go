@@ -83,7 +83,9 @@ func (s *source[T]) search(v version, at position) (string, error) {
 		now := stampOf(info)
 		renamed := now == last || now.modified == last.modified && strings.HasSuffix(path, ".gz")
 		rotated := now.modified >= last.modified && slices.Contains(stemsOf(path), stemOf(v.path))
-		return path == v.path || !renamed && !rotated
+		fits := renamed || rotated
+		// The output of a job that copies a file has that file's text, and may be written within the same tick of the clock.
+		return path == v.path || !fits || s.isOutput(path)
 	})
 	oldestFirst := func(a, b string) int {
 		return cmp.Or(found[a].ModTime().Compare(found[b].ModTime()), strings.Compare(a, b))

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/text/encoding"
@@ -86,11 +87,12 @@ type source[T any] struct {
 	// aboveHead is that of its versions.
 	aboveHead int
 
-	// mu guards the files that the open readers have begun, in this run or an earlier one, and the directories of the sinks. It is taken
-	// before that of heads.
-	mu      sync.Mutex
-	known   map[clue]map[*knownFile[T]]bool
-	outputs []string
+	// outputs has the directories of the dataflow's file sinks, or is nil.
+	outputs atomic.Pointer[[]string]
+
+	// mu guards the files that the open readers have begun, in this run or an earlier one. It is taken before that of heads.
+	mu    sync.Mutex
+	known map[clue]map[*knownFile[T]]bool
 	// newest has the last file that was read to its end, for each beginning.
 	newest map[beginning]*knownFile[T]
 	// mu also guards the indexes of the open readers, and the files of the last listing.
