@@ -201,6 +201,7 @@ ci: ## all that CI runs: make test, and then make test-rest
 	@$(MAKE) -s test
 	@$(MAKE) -s test-rest
 
+test-all: export TEST_INLINING := yes
 test-all: ## every check, test and fuzz target, or those of one area (AREA=state)
 	@scripts/test -all -area=$(AREA) -list $(ARGS) >/dev/null # refuses a wrong argument before the downloads
 	@$(MAKE) -s -j3 ci-go-parts ci-other-parts ui-modules MORE_PARTS="$(LIVE_PARTS) $(MANUAL_PARTS)"

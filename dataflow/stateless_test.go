@@ -187,7 +187,9 @@ func rigChain(tb testing.TB) *rigTask {
 
 func TestNothingIsAllocatedForEachEvent(t *testing.T) {
 	c := rigChain(t)
-	if allocations := testing.AllocsPerRun(100, func() { _, err := c.operator.Step(nil); c.rig.must(err) }); allocations > 8 {
+	// The step itself allocates a few objects. Its iterators add some more where the compiler does not inline them.
+	const forEachStep = 10
+	if allocations := testing.AllocsPerRun(100, func() { _, err := c.operator.Step(nil); c.rig.must(err) }); allocations > forEachStep {
 		t.Errorf("%v allocations for %d events", allocations, stepRecords)
 	}
 }

@@ -118,6 +118,11 @@ func rareGC() []string { return []string{"GOGC=off", "GOMEMLIMIT=1GiB"} }
 func proportionalGC() []string { return []string{"GOGC=400"} }
 
 func compile(ctx context.Context, dir string, out io.Writer, env, args []string) (cpu time.Duration, err error) {
+	raced := slices.Contains(args, "-race")
+	if raced {
+		// The detector records each call, so it needs the inlining that scripts/go-settings turns off.
+		args = append([]string{"-gcflags=all=-dwarf=false -c=1"}, args...)
+	}
 	// Debug information takes a third of the linker's time, and stack traces do not need it.
 	cmd := command(ctx, dir, append([]string{"go", "test", "-c", "-mod=readonly", "-vet=off", "-ldflags=-w"}, args...)...)
 	cmd.Stdout = out
@@ -130,7 +135,7 @@ func compile(ctx context.Context, dir string, out io.Writer, env, args []string)
 		}
 		cmd.Env = append(cmd.Env, "GOWORK="+workspace)
 	}
-	if slices.Contains(args, "-race") {
+	if raced {
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
 	}
 	return runTimed(cmd)
