@@ -31,12 +31,13 @@ func (t tier) tags() []string {
 }
 
 // racedInCI returns the packages in which many goroutines share memory. "make ci" runs their short tests under the race detector,
-// which makes tests several times slower. "x/..." stands for x and all below it.
+// which makes tests several times slower. "x/..." stands for x and all below it. Only "make test-all" runs Nimbus and the gateway under
+// the detector, because their tests link most of gust, and so would compile it a second time.
 func racedInCI() []string {
 	return []string{
-		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "supervisor", "worker", "worker/executor", "worker/transfer", "messaging/link",
-		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux", "federation/internal/mirror",
-		"internal/drpc", "dataflow/internal/engine", "nimbus/internal/model",
+		"cluster", "zookeeper/server", "thrift/rpc", "supervisor", "worker", "worker/executor", "worker/transfer", "messaging/link",
+		"stateapi/peer", "stateapi/server", "federation/border", "federation/sites/mux", "federation/internal/mirror",
+		"internal/drpc", "dataflow/internal/engine",
 	}
 }
 

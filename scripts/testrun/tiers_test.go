@@ -22,7 +22,6 @@ func TestWhichTestsAreQuick(t *testing.T) {
 	for _, c := range []struct{ module, dir, quick, rest, raced string }{
 		{".", "tuple", "TestPlain TestChosen FuzzIt", "TestLong", ""},
 		{".", "supervisor", "TestPlain TestChosen FuzzIt", "TestLong", "TestPlain TestChosen FuzzIt"},
-		{".", "federation/gateway", "", "TestLong", "TestPlain TestChosen FuzzIt"},
 		{".", "dataflow/kafka/avro", "", "TestPlain TestLong TestChosen FuzzIt", ""},
 		{"compat-tests", "compat-tests/e2e", "TestChosen", "TestPlain TestLong FuzzIt", ""},
 	} {
