@@ -20,7 +20,7 @@ const (
 	pollEvery = 250 * time.Millisecond
 	// maxQueued is the number of jobs waiting for JVMs at which no further job with clusters starts.
 	maxQueued = 2
-	// maxWait ends a job that waits for JVMs which nobody returns.
+	// maxWait ends a job that waits for JVMs which nobody returns. It limits each wait, because a job with many clusters waits often.
 	maxWait = 2 * testLimit
 )
 
@@ -53,7 +53,8 @@ type running struct {
 	greedy   bool
 	events   string // the path of its file of events
 	began    time.Time
-	waited   time.Duration // for JVMs
+	waited   time.Duration // for JVMs, in total
+	waiting  time.Duration // for JVMs, since it last held one
 	expire   context.CancelCauseFunc
 }
 
@@ -165,11 +166,14 @@ func (r *running) update(last, now time.Time, timeout time.Duration) {
 	events, _ := os.ReadFile(r.events) // it is missing for a moment at the start and at the end
 	if r.jvms = countJVMs(string(events)); r.queued() {
 		r.waited += now.Sub(last)
+		r.waiting += now.Sub(last)
+	} else {
+		r.waiting = 0
 	}
 	if r.greedy {
 		timeout *= 2 // Beside the clusters, it may get only half of the processors.
 	}
-	if now.Sub(r.began)-r.waited > timeout || r.waited > maxWait {
+	if now.Sub(r.began)-r.waited > timeout || r.waiting > maxWait {
 		r.expire(errHangs)
 	}
 }

@@ -186,3 +186,26 @@ func TestTwoRunsKeepEachOthersRecords(t *testing.T) {
 		t.Errorf("the records are %+v", kept)
 	}
 }
+
+func TestManyWaitsForJVMsDoNotEndAJob(t *testing.T) {
+	t.Parallel()
+	var cause error
+	r := &running{events: filepath.Join(t.TempDir(), "events"), began: time.Now(), expire: func(err error) { cause = err }}
+	now := r.began
+	pass := func(d time.Duration, events ...string) {
+		testbed.Must(t, os.WriteFile(r.events, []byte(strings.Join(events, " 1\n")+" 1\n"), 0o600))
+		r.update(now, now.Add(d), time.Minute)
+		now = now.Add(d)
+	}
+	for range 3 {
+		pass(maxWait/2, testbed.EventWait)
+		pass(time.Second, testbed.EventWait, testbed.EventHold)
+	}
+	if cause != nil {
+		t.Fatalf("a job that keeps getting its JVMs was ended: %v", cause)
+	}
+	pass(maxWait+time.Second, testbed.EventWait)
+	if !errors.Is(cause, errHangs) {
+		t.Errorf("a job that never gets its JVM was ended with %v", cause)
+	}
+}
