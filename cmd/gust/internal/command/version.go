@@ -14,7 +14,7 @@ import (
 var version, commit string //nolint:gochecknoglobals // the linker can set nothing else
 
 // lastRelease is the version from which builds count on if the repository has no tag for it.
-const lastRelease = "0.6.0"
+const lastRelease = "0.7.0"
 
 // build identifies the source of a binary. commit is empty if it is not known.
 type build struct{ Version, Commit string }
