@@ -2,7 +2,9 @@
 #
 # The tasks of this project; "make help" lists them. Each is one line or one script.
 
-export STORM_VERSION := 2.8.3
+export STORM_VERSION := 3.2.0
+# The release for teams on Storm 2. The tests take Storm's connectors and other modules from it, which also work on Storm 3.
+STORM2_VERSION := 2.8.3
 STORM_HOME_DIR := build/storm-home/$(STORM_VERSION)
 OLDER_VERSIONS := 2.6.4 2.4.0 2.2.1
 ZOOKEEPER_VERSION := 3.9.4
@@ -14,7 +16,7 @@ SPARK_VERSION := 4.1.4
 STORM_STOCK_DIR := build/storm-stock/$(STORM_VERSION)
 TOPOLOGIES_JAR := build/topologies.jar
 STATE_JAR := build/gust-state.jar
-STORM_REDIS_DIR := build/storm-redis/$(STORM_VERSION)
+STORM_REDIS_DIR := build/storm-redis/$(STORM2_VERSION)
 
 export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
@@ -36,7 +38,7 @@ RARE_GC := GOGC=off GOMEMLIMIT=1GiB
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark crawler topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm2 storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark crawler topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -58,7 +60,11 @@ state-jar: setup ## build the keyed state's JAR for stock workers
 storm-home: state-jar ## lay out a Storm home from Maven (the stock workers)
 	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR) --plugin=$(STATE_JAR)
 
-storm-older: state-jar ## lay out Storm homes of older releases, for tests
+storm2: state-jar ## lay out a home of Storm 2.8 and install Java 17, for the tests on that release
+	@scripts/storm-home $(STORM2_VERSION) build/storm-home/$(STORM2_VERSION) --plugin=$(STATE_JAR)
+	@scripts/jdk 17 build/jdk-17
+
+storm-older: storm2 ## lay out Storm homes of older releases, for tests
 	@for version in $(OLDER_VERSIONS); do scripts/storm-home $$version build/storm-home/$$version --plugin=$(STATE_JAR) || exit; done
 	@[ -d build/storm-home/1.2.4/lib-worker ] || scripts/maven-jars build/storm-home/1.2.4/lib-worker --without=ring-cors org.apache.storm:storm-core:1.2.4
 
@@ -67,12 +73,12 @@ storm-stock: setup ## lay out stock Storm's own daemons too, for comparison
 
 storm-redis: setup ## lay out Storm's Redis state from Maven, for comparison
 	@scripts/setup --redis
-	@scripts/storm-redis $(STORM_VERSION) $(STORM_REDIS_DIR)
+	@scripts/storm-redis $(STORM2_VERSION) $(STORM_REDIS_DIR)
 
 storm-hdfs: setup ## lay out Storm's HDFS blob store from Maven, for the test of a migration from it
-	@[ -f build/storm-hdfs/storm-hdfs-blobstore-$(STORM_VERSION).jar ] || scripts/maven-jars build/storm-hdfs \
+	@[ -f build/storm-hdfs/storm-hdfs-blobstore-$(STORM2_VERSION).jar ] || scripts/maven-jars build/storm-hdfs \
 		-DincludeArtifactIds=storm-hdfs-blobstore,hadoop-client-api,hadoop-client-runtime,storm-autocreds,guava,failureaccess,commons-logging \
-		org.apache.storm:storm-hdfs-blobstore:$(STORM_VERSION)
+		org.apache.storm:storm-hdfs-blobstore:$(STORM2_VERSION)
 
 zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ensemble
 	@[ -f build/zookeeper/zookeeper-$(ZOOKEEPER_VERSION).jar ] || scripts/maven-jars build/zookeeper \
@@ -80,7 +86,7 @@ zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ens
 	@scripts/apache-zookeeper build/apache-zookeeper
 
 kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the live tests
-	@scripts/kafka $(STORM_VERSION) build/kafka
+	@scripts/kafka $(STORM2_VERSION) build/kafka
 
 kafka-older: setup ## lay out a broker of Kafka 3.9 and older releases of Storm's spout from Maven, for the live tests
 	@[ -d build/kafka-3/broker ] || scripts/maven-jars build/kafka-3/broker --without=org.rocksdb org.apache.kafka:kafka_2.13:3.9.1
@@ -184,7 +190,7 @@ ci-go-parts:
 	@scripts/lint --tools
 
 ci-other-parts: ci-packages
-	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka helm oracles $(MORE_PARTS)
+	@. scripts/go-settings && $(MAKE) -s -j1 storm-home storm2 storm-stock topologies multilang-children kafka helm oracles $(MORE_PARTS)
 
 check: ## the short tests and the linters of what has changed; needs only Go and git
 	@go run ./scripts/testrun -check $(ARGS)

@@ -40,12 +40,17 @@ func validateFirst(conf Conf, class keyClass) error {
 			return err
 		}
 	}
+	if class == classConfig {
+		return checkUpstreamFeedback(conf)
+	}
 	return nil
 }
 
 // Validate checks a daemon's conf, after [Load]: the keys of Storm's Config and DaemonConfig, and gust's. The error joins all
 // faults, at most one a key, each a [*FaultError]. Class names that Storm knows and gust does not are [ValidateClasses]'s part.
-func Validate(conf Conf) error { return validateAll(conf, func(*keySpec) bool { return true }) }
+func Validate(conf Conf) error {
+	return errors.Join(validateAll(conf, func(*keySpec) bool { return true }), checkUpstreamFeedback(conf))
+}
 
 // validateAll runs the checks of the rows that keep selects.
 func validateAll(conf Conf, keep func(*keySpec) bool) error {
@@ -165,6 +170,8 @@ func (r *refuser) check(c check, name string, v any) bool {
 		return r.derives(name, c.a[0], v)
 	case "CustomValidator":
 		return r.validator(c.a[0], name, v)
+	case "CustomComboValidator": // It reads several keys, and runs after the checks of single values.
+		return simpleName(c.a[0]) == "UpstreamFeedbackValidator" || r.validator(c.a[0], name, v)
 	default:
 		return r.crash("key %s has the check %s, which this release of gust does not know", r.key, c.is)
 	}

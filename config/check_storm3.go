@@ -4,6 +4,8 @@
 
 package config
 
+import "fmt"
+
 func (r *refuser) zstdLevel(name string, v any) bool {
 	if !r.integer(name, v) {
 		return false
@@ -19,4 +21,14 @@ func (r *refuser) openUnitInterval(name string, v any) bool {
 		return true
 	}
 	return r.refuse("Field %s must be a number in the open interval (0, 1), got: %s", name, r.shown(v))
+}
+
+// checkUpstreamFeedback is Storm's UpstreamFeedbackValidator.
+func checkUpstreamFeedback(conf Conf) error {
+	if !conf.Bool(TopologyUpstreamFeedbackEnable, false) || conf.Bool(TopologyStatsEwmaEnable, false) {
+		return nil
+	}
+	return &FaultError{Key: TopologyUpstreamFeedbackEnable, Text: fmt.Sprintf("%[1]s requires %[2]s=true: the feedback loop only carries EWMA jitter stats, "+
+		"which are produced solely when EWMA is enabled. Enable %[2]s, or disable %[1]s (it is otherwise a no-op).",
+		TopologyUpstreamFeedbackEnable, TopologyStatsEwmaEnable)}
 }

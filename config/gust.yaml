@@ -596,6 +596,11 @@ docs:
   storm.local.dir: Directory where a daemon keeps its state on disk; relative to the Storm home.
   storm.local.hostname: Name under which this machine is known to the cluster; unset means what the system says.
   storm.log4j2.conf.dir: Directory of worker.xml, which configures the logging of workers; relative to the Storm home.
+  storm.messaging.netty.tls.hostnameVerification: Whether Java workers of Storm 3.1 and later check the host name in each other's certificates. Go workers do not.
+  topology.tracing.tracer: Class with which Java workers of Storm 3.2 and later trace tuples. A trace ends at a Go worker.
+  topology.tuple.compression.enable: Whether Java workers compress large tuples. Go workers and gateways then read compressed tuples, but send theirs uncompressed.
+  topology.tuple.compression.max.decompressed.bytes: Size to which a compressed tuple may expand. Go workers accept at most 64 MiB, and gateways 32 MiB.
+  ui.enable.jsonp: Has the same effect as gust.ui.jsonp. Either key turns JSONP on.
   storm.scheduler: Class name of the scheduler; unset means the default one. One that gust does not have runs as a Java plug-in. See docs/operate/plugins.md.
   storm.thrift.transport: How Thrift connections are made and authenticated, by Storm's class name.
   storm.workers.artifacts.dir: Directory of the workers' logs and dumps; relative to the log directory.

@@ -6,6 +6,7 @@ package config
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -41,13 +42,13 @@ func warnIdle(set, defaults Conf) []string {
 	return warnings
 }
 
+// isBuiltinDefault reports whether a value is the key's default in Storm 2 or in Storm 3.
 func isBuiltinDefault(key string, value any) bool {
 	spec, known := lookup(key)
-	if !known || spec.def == "" {
-		return false
-	}
-	def, err := parseJSONValue([]byte(spec.def))
-	return err == nil && same(def, value)
+	return known && slices.ContainsFunc([]string{spec.def, spec.storm2Def}, func(text string) bool {
+		def, err := parseJSONValue([]byte(text))
+		return err == nil && same(def, value)
+	})
 }
 
 // same compares two values, and numbers by their value, so that 128 equals 128.0.

@@ -2,7 +2,7 @@
 
 # Facts about the configuration keys of Apache Storm, read from its JARs by config/gen/regen.sh. Do not edit.
 # The order of keys and checks is the order in which Storm validates them.
-version: "2.8.3"
+version: "3.2.0"
 keys:
   - {key: "topology.tuple.serializer", field: "TOPOLOGY_TUPLE_SERIALIZER", class: "Config", default: "org.apache.storm.serialization.types.ListDelegateSerializer", checks: [{"is": "IsString"}]}
   - {key: "topology.disable.loadaware.messaging", field: "TOPOLOGY_DISABLE_LOADAWARE_MESSAGING", class: "Config", default: false, checks: [{"is": "IsBoolean"}, {"is": "NotNull"}]}
@@ -12,7 +12,6 @@ keys:
   - {key: "topology.blobstore.map", field: "TOPOLOGY_BLOBSTORE_MAP", class: "Config", checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$MapOfStringToMapOfStringToObjectValidator"}]}
   - {key: "worker.log.level.reset.poll.secs", field: "WORKER_LOG_LEVEL_RESET_POLL_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "task.credentials.poll.secs", field: "TASK_CREDENTIALS_POLL_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
-  - {key: "topology.backpressure.enable", field: "TOPOLOGY_BACKPRESSURE_ENABLE", class: "Config", deprecated: true, checks: [{"is": "IsBoolean"}]}
   - {key: "topology.users", field: "TOPOLOGY_USERS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
   - {key: "topology.groups", field: "TOPOLOGY_GROUPS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
   - {key: "topology.readonly.users", field: "TOPOLOGY_READONLY_USERS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
@@ -55,6 +54,8 @@ keys:
   - {key: "topology.ras.acker.executors.per.worker", field: "TOPOLOGY_RAS_ACKER_EXECUTORS_PER_WORKER", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
   - {key: "topology.event.logger.register", field: "TOPOLOGY_EVENT_LOGGER_REGISTER", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$EventLoggerRegistryValidator"]}]}
   - {key: "topology.eventlogger.executors", field: "TOPOLOGY_EVENTLOGGER_EXECUTORS", class: "Config", default: 0, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.eventlogger.rotation.size.mb", field: "TOPOLOGY_EVENTLOGGER_ROTATION_SIZE_MB", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.eventlogger.max.retained.files", field: "TOPOLOGY_EVENTLOGGER_MAX_RETAINED_FILES", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "topology.message.timeout.secs", field: "TOPOLOGY_MESSAGE_TIMEOUT_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
   - {key: "topology.kryo.register", field: "TOPOLOGY_KRYO_REGISTER", class: "Config", checks: [{"is": "IsKryoReg"}]}
   - {key: "topology.kryo.decorators", field: "TOPOLOGY_KRYO_DECORATORS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
@@ -70,8 +71,13 @@ keys:
   - {key: "topology.sleep.spout.wait.strategy.time.ms", field: "TOPOLOGY_SLEEP_SPOUT_WAIT_STRATEGY_TIME_MS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
   - {key: "topology.state.synchronization.timeout.secs", field: "TOPOLOGY_STATE_SYNCHRONIZATION_TIMEOUT_SECS", class: "Config", default: 60, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
   - {key: "topology.stats.sample.rate", field: "TOPOLOGY_STATS_SAMPLE_RATE", class: "Config", default: 0.05, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.stats.ewma.enable", field: "TOPOLOGY_STATS_EWMA_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.stats.ewma.smoothing.factor", field: "TOPOLOGY_STATS_EWMA_SMOOTHING_FACTOR", class: "Config", default: 0.0625, checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$ZeroOneOpenIntervalValidator"}]}
+  - {key: "topology.upstream.feedback.enable", field: "TOPOLOGY_UPSTREAM_FEEDBACK_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}, {"is": "CustomComboValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$UpstreamFeedbackValidator"}]}
+  - {key: "topology.upstream.feedback.freq.secs", field: "TOPOLOGY_UPSTREAM_FEEDBACK_FREQ_SECS", class: "Config", default: 10, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "topology.builtin.metrics.bucket.size.secs", field: "TOPOLOGY_BUILTIN_METRICS_BUCKET_SIZE_SECS", class: "Config", default: 60, checks: [{"is": "IsInteger"}]}
   - {key: "topology.fall.back.on.java.serialization", field: "TOPOLOGY_FALL_BACK_ON_JAVA_SERIALIZATION", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.fall.back.on.java.serialization.filter", field: "TOPOLOGY_FALL_BACK_ON_JAVA_SERIALIZATION_FILTER", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "topology.worker.childopts", field: "TOPOLOGY_WORKER_CHILDOPTS", class: "Config", default: null, checks: [{"is": "IsStringOrStringList"}]}
   - {key: "topology.worker.gc.childopts", field: "TOPOLOGY_WORKER_GC_CHILDOPTS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
   - {key: "topology.worker.logwriter.childopts", field: "TOPOLOGY_WORKER_LOGWRITER_CHILDOPTS", class: "Config", default: "-Xmx64m", checks: [{"is": "IsStringOrStringList"}]}
@@ -89,14 +95,18 @@ keys:
   - {key: "topology.transactional.id", field: "TOPOLOGY_TRANSACTIONAL_ID", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "topology.auto.task.hooks", field: "TOPOLOGY_AUTO_TASK_HOOKS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
   - {key: "topology.executor.receive.buffer.size", field: "TOPOLOGY_EXECUTOR_RECEIVE_BUFFER_SIZE", class: "Config", default: 32768, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "topology.executor.receive.control.queue.enable", field: "TOPOLOGY_EXECUTOR_RECEIVE_CONTROL_QUEUE_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.executor.receive.control.buffer.size", field: "TOPOLOGY_EXECUTOR_RECEIVE_CONTROL_BUFFER_SIZE", class: "Config", default: 1024, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
   - {key: "topology.transfer.buffer.size", field: "TOPOLOGY_TRANSFER_BUFFER_SIZE", class: "Config", default: 1000, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
   - {key: "topology.transfer.batch.size", field: "TOPOLOGY_TRANSFER_BATCH_SIZE", class: "Config", default: 1, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
   - {key: "topology.tick.tuple.freq.secs", field: "TOPOLOGY_TICK_TUPLE_FREQ_SECS", class: "Config", default: null, checks: [{"is": "IsInteger"}]}
   - {key: "topology.producer.batch.size", field: "TOPOLOGY_PRODUCER_BATCH_SIZE", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.producer.batch.dynamic", field: "TOPOLOGY_PRODUCER_BATCH_DYNAMIC", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "topology.executor.overflow.limit", field: "TOPOLOGY_EXECUTOR_OVERFLOW_LIMIT", class: "Config", default: 0, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}, {"is": "NotNull"}]}
   - {key: "topology.backpressure.check.millis", field: "TOPOLOGY_BACKPRESSURE_CHECK_MILLIS", class: "Config", default: 50, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
   - {key: "topology.batch.flush.interval.millis", field: "TOPOLOGY_BATCH_FLUSH_INTERVAL_MILLIS", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}, {"is": "NotNull"}]}
   - {key: "topology.worker.shared.thread.pool.size", field: "TOPOLOGY_WORKER_SHARED_THREAD_POOL_SIZE", class: "Config", default: 4, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.virtual.threads.enabled", field: "STORM_VIRTUAL_THREADS_ENABLED", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "topology.error.throttle.interval.secs", field: "TOPOLOGY_ERROR_THROTTLE_INTERVAL_SECS", class: "Config", default: 10, checks: [{"is": "IsInteger"}]}
   - {key: "topology.max.error.report.per.interval", field: "TOPOLOGY_MAX_ERROR_REPORT_PER_INTERVAL", class: "Config", default: 5, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "topology.trident.batch.emit.interval.millis", field: "TOPOLOGY_TRIDENT_BATCH_EMIT_INTERVAL_MILLIS", class: "Config", default: 500, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
@@ -134,11 +144,11 @@ keys:
   - {key: "topology.spout.recvq.skips", field: "TOPOLOGY_SPOUT_RECVQ_SKIPS", class: "Config", default: 3, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}, {"is": "NotNull"}]}
   - {key: "topology.min.replication.count", field: "TOPOLOGY_MIN_REPLICATION_COUNT", class: "Config", default: 1, checks: [{"is": "IsNumber"}]}
   - {key: "topology.max.replication.wait.time.sec", field: "TOPOLOGY_MAX_REPLICATION_WAIT_TIME_SEC", class: "Config", default: 60, checks: [{"is": "IsNumber"}]}
-  - {key: "pacemaker.servers", field: "PACEMAKER_SERVERS", class: "Config", default: [], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
-  - {key: "pacemaker.port", field: "PACEMAKER_PORT", class: "Config", default: 6699, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
-  - {key: "pacemaker.client.max.threads", field: "PACEMAKER_CLIENT_MAX_THREADS", class: "Config", default: 2, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
-  - {key: "pacemaker.auth.method", field: "PACEMAKER_AUTH_METHOD", class: "Config", default: "NONE", checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$PacemakerAuthTypeValidator"}]}
-  - {key: "pacemaker.thrift.message.size.max", field: "PACEMAKER_THRIFT_MESSAGE_SIZE_MAX", class: "Config", default: 10485760, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.servers", field: "PACEMAKER_SERVERS", class: "Config", default: [], deprecated: true, checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "pacemaker.port", field: "PACEMAKER_PORT", class: "Config", default: 6699, deprecated: true, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.client.max.threads", field: "PACEMAKER_CLIENT_MAX_THREADS", class: "Config", default: 2, deprecated: true, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.auth.method", field: "PACEMAKER_AUTH_METHOD", class: "Config", default: "NONE", deprecated: true, checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$PacemakerAuthTypeValidator"}]}
+  - {key: "pacemaker.thrift.message.size.max", field: "PACEMAKER_THRIFT_MESSAGE_SIZE_MAX", class: "Config", default: 10485760, deprecated: true, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "storm.group.mapping.service.cache.duration.secs", field: "STORM_GROUP_MAPPING_SERVICE_CACHE_DURATION_SECS", class: "Config", default: 120, checks: [{"is": "IsInteger"}]}
   - {key: "drpc.servers", field: "DRPC_SERVERS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
   - {key: "drpc.invocations.port", field: "DRPC_INVOCATIONS_PORT", class: "Config", default: 3773, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
@@ -156,16 +166,16 @@ keys:
   - {key: "nimbus.thrift.tls.transport", field: "NIMBUS_THRIFT_TLS_TRANSPORT_PLUGIN", class: "Config", default: "org.apache.storm.security.auth.tls.TlsTransportPlugin", checks: [{"is": "IsString"}]}
   - {key: "nimbus.thrift.tls.client.auth.required", field: "NIMBUS_THRIFT_TLS_CLIENT_AUTH_REQUIRED", class: "Config", default: true, checks: [{"is": "IsBoolean"}]}
   - {key: "nimbus.thrift.tls.server.keystore.path", field: "NIMBUS_THRIFT_TLS_SERVER_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "nimbus.thrift.tls.server.keystore.password", field: "NIMBUS_THRIFT_TLS_SERVER_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.server.keystore.password", field: "NIMBUS_THRIFT_TLS_SERVER_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "nimbus.thrift.tls.server.only", field: "NIMBUS_THRIFT_TLS_SERVER_ONLY", class: "Config", checks: [{"is": "IsBoolean"}]}
   - {key: "nimbus.thrift.tls.server.truststore.path", field: "NIMBUS_THRIFT_TLS_SERVER_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "nimbus.thrift.tls.server.truststore.password", field: "NIMBUS_THRIFT_TLS_SERVER_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.server.truststore.password", field: "NIMBUS_THRIFT_TLS_SERVER_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "nimbus.thrift.tls.client.keystore.path", field: "NIMBUS_THRIFT_TLS_CLIENT_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "nimbus.thrift.tls.client.keystore.password", field: "NIMBUS_THRIFT_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.keystore.password", field: "NIMBUS_THRIFT_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "nimbus.thrift.tls.client.key.path", field: "NIMBUS_THRIFT_TLS_CLIENT_KEY_PATH", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "nimbus.thrift.tls.client.cert.path", field: "NIMBUS_THRIFT_TLS_CLIENT_CERT_PATH", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "nimbus.thrift.tls.client.truststore.path", field: "NIMBUS_THRIFT_TLS_CLIENT_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "nimbus.thrift.tls.client.truststore.password", field: "NIMBUS_THRIFT_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.truststore.password", field: "NIMBUS_THRIFT_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "nimbus.thrift.tls.threads", field: "NIMBUS_THRIFT_TLS_THREADS", class: "Config", default: 64, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "nimbus.thrift.tls.max_buffer_size", field: "NIMBUS_THRIFT_TLS_MAX_BUFFER_SIZE", class: "Config", default: 1048576, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "storm.thrift.tls.socket.timeout.ms", field: "STORM_THRIFT_TLS_SOCKET_TIMEOUT_MS", class: "Config", default: 600000, checks: [{"is": "IsInteger"}]}
@@ -173,13 +183,13 @@ keys:
   - {key: "nimbus.thrift.client.use.tls", field: "NIMBUS_THRIFT_CLIENT_USE_TLS", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "supervisor.thrift.tls.client.auth.required", field: "SUPERVISOR_THRIFT_TLS_CLIENT_AUTH_REQUIRED", class: "Config", checks: [{"is": "IsBoolean"}]}
   - {key: "supervisor.thrift.tls.server.keystore.path", field: "SUPERVISOR_THRIFT_TLS_SERVER_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "supervisor.thrift.tls.server.keystore.password", field: "SUPERVISOR_THRIFT_TLS_SERVER_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.server.keystore.password", field: "SUPERVISOR_THRIFT_TLS_SERVER_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "supervisor.thrift.tls.server.truststore.path", field: "SUPERVISOR_THRIFT_TLS_SERVER_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "supervisor.thrift.tls.server.truststore.password", field: "SUPERVISOR_THRIFT_TLS_SERVER_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.server.truststore.password", field: "SUPERVISOR_THRIFT_TLS_SERVER_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "supervisor.thrift.tls.client.keystore.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "supervisor.thrift.tls.client.keystore.password", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.keystore.password", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "supervisor.thrift.tls.client.truststore.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "supervisor.thrift.tls.client.truststore.password", field: "SUPERVISOR_THRIFT_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.truststore.password", field: "SUPERVISOR_THRIFT_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "supervisor.thrift.tls.client.key.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEY_PATH", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "supervisor.thrift.tls.client.cert.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_CERT_PATH", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "supervisor.thrift.client.use.tls", field: "SUPERVISOR_THRIFT_CLIENT_USE_TLS", class: "Config", checks: [{"is": "IsBoolean"}]}
@@ -203,19 +213,24 @@ keys:
   - {key: "storm.zookeeper.topology.auth.scheme", field: "STORM_ZOOKEEPER_TOPOLOGY_AUTH_SCHEME", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "storm.zookeeper.ssl.enable", field: "ZK_SSL_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "storm.zookeeper.ssl.keystore.path", field: "STORM_ZOOKEEPER_SSL_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.zookeeper.ssl.keystore.password", field: "STORM_ZOOKEEPER_SSL_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.keystore.password", field: "STORM_ZOOKEEPER_SSL_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.zookeeper.ssl.truststore.path", field: "STORM_ZOOKEEPER_SSL_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.zookeeper.ssl.truststore.password", field: "STORM_ZOOKEEPER_SSL_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.truststore.password", field: "STORM_ZOOKEEPER_SSL_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.zookeeper.ssl.hostnameVerification", field: "STORM_ZOOKEEPER_SSL_HOSTNAME_VERIFICATION", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
-  - {key: "storm.meta.serialization.delegate", field: "STORM_META_SERIALIZATION_DELEGATE", class: "Config", default: "org.apache.storm.serialization.GzipThriftSerializationDelegate", checks: [{"is": "IsString"}]}
+  - {key: "storm.meta.serialization.delegate", field: "STORM_META_SERIALIZATION_DELEGATE", class: "Config", default: "org.apache.storm.serialization.ZstdBridgeThriftSerializationDelegate", checks: [{"is": "IsString"}]}
+  - {key: "topology.tuple.compression.enable", field: "TOPOLOGY_TUPLE_COMPRESSION_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.tuple.compression.threshold", field: "TOPOLOGY_TUPLE_COMPRESSION_THRESHOLD", class: "Config", default: 1460, checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "storm.compression.gzip.max.decompressed.bytes", field: "STORM_COMPRESSION_GZIP_MAX_DECOMPRESSED_BYTES", class: "Config", default: 104857600, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.compression.zstd.level", field: "STORM_COMPRESSION_ZSTD_LEVEL", class: "Config", default: 3, checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$ZstdLevelValidator"}]}
+  - {key: "storm.compression.zstd.max.decompressed.bytes", field: "STORM_COMPRESSION_ZSTD_MAX_DECOMPRESSED_BYTES", class: "Config", default: 104857600, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.tuple.compression.max.decompressed.bytes", field: "TOPOLOGY_TUPLE_COMPRESSION_MAX_DECOMPRESSED_BYTES", class: "Config", default: 10485760, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.tracing.tracer", field: "TOPOLOGY_TRACING_TRACER", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.tuple.deserialization.strict.enable", field: "TOPOLOGY_TUPLE_DESERIALIZATION_STRICT_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "topology.metrics.reporters", field: "TOPOLOGY_METRICS_REPORTERS", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricReportersValidator"]}]}
   - {key: "storm.topology.metrics.system.reporters", field: "STORM_TOPOLOGY_METRICS_SYSTEM_REPORTERS", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricReportersValidator"]}]}
-  - {key: "storm.metrics.reporters", field: "STORM_METRICS_REPORTERS", class: "Config", deprecated: true, checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricReportersValidator"]}]}
   - {key: "client.blobstore.class", field: "CLIENT_BLOBSTORE", class: "Config", default: "org.apache.storm.blobstore.NimbusBlobStore", checks: [{"is": "IsString"}]}
   - {key: "blobstore.dir", field: "BLOBSTORE_DIR", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "blobstore.cleanup.enable", field: "BLOBSTORE_CLEANUP_ENABLE", class: "Config", checks: [{"is": "IsBoolean"}]}
-  - {key: "blobstore.hdfs.principal", field: "BLOBSTORE_HDFS_PRINCIPAL", class: "Config", deprecated: true, checks: [{"is": "IsString"}]}
-  - {key: "blobstore.hdfs.keytab", field: "BLOBSTORE_HDFS_KEYTAB", class: "Config", deprecated: true, checks: [{"is": "IsString"}]}
   - {key: "storm.blobstore.replication.factor", field: "STORM_BLOBSTORE_REPLICATION_FACTOR", class: "Config", default: 3, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
   - {key: "storm.hdfs.login.principal", field: "STORM_HDFS_LOGIN_PRINCIPAL", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "storm.hdfs.login.keytab", field: "STORM_HDFS_LOGIN_KEYTAB", class: "Config", checks: [{"is": "IsString"}]}
@@ -227,7 +242,7 @@ keys:
   - {key: "storm.zookeeper.root", field: "STORM_ZOOKEEPER_ROOT", class: "Config", default: "/storm", checks: [{"is": "IsString"}]}
   - {key: "storm.zookeeper.topology.auth.payload", field: "STORM_ZOOKEEPER_TOPOLOGY_AUTH_PAYLOAD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.zookeeper.auth.scheme", field: "STORM_ZOOKEEPER_AUTH_SCHEME", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.zookeeper.auth.payload", field: "STORM_ZOOKEEPER_AUTH_PAYLOAD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.auth.payload", field: "STORM_ZOOKEEPER_AUTH_PAYLOAD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.network.topography.plugin", field: "STORM_NETWORK_TOPOGRAPHY_PLUGIN", class: "Config", default: "org.apache.storm.networktopography.DefaultRackDNSToSwitchMapping", checks: [{"is": "NotNull"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.networktopography.DNSToSwitchMapping"}]}
   - {key: "worker.gc.childopts", field: "WORKER_GC_CHILDOPTS", class: "Config", default: "", checks: [{"is": "IsStringOrStringList"}]}
   - {key: "worker.childopts", field: "WORKER_CHILDOPTS", class: "Config", default: "-Xmx%HEAP-MEM%m -XX:+IgnoreUnrecognizedVMOptions -XX:+PrintGCDetails -Xloggc:artifacts/gc.log -XX:+PrintGCDateStamps -XX:+PrintGCTimeStamps -XX:+UseGCLogFileRotation -XX:NumberOfGCLogFiles=10 -XX:GCLogFileSize=1M -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=artifacts/heapdump", checks: [{"is": "IsStringOrStringList"}]}
@@ -257,14 +272,15 @@ keys:
   - {key: "storm.messaging.netty.tls.require.open.ssl", field: "STORM_MESSAGING_NETTY_TLS_REQUIRE_OPEN_SSL", class: "Config", checks: [{"is": "IsBoolean"}]}
   - {key: "storm.messaging.netty.tls.ciphers", field: "STORM_MESSAGING_NETTY_TLS_CIPHERS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
   - {key: "storm.messaging.netty.tls.truststore.path", field: "STORM_MESSAGING_NETTY_TLS_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.messaging.netty.tls.truststore.password", field: "STORM_MESSAGING_NETTY_TLS_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.truststore.password", field: "STORM_MESSAGING_NETTY_TLS_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.messaging.netty.tls.keystore.path", field: "STORM_MESSAGING_NETTY_TLS_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.messaging.netty.tls.keystore.password", field: "STORM_MESSAGING_NETTY_TLS_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.keystore.password", field: "STORM_MESSAGING_NETTY_TLS_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.messaging.netty.tls.client.truststore.path", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.messaging.netty.tls.client.truststore.password", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.client.truststore.password", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.messaging.netty.tls.client.keystore.path", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
-  - {key: "storm.messaging.netty.tls.client.keystore.password", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.client.keystore.password", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
   - {key: "storm.messaging.netty.tls.ssl.protocols", field: "STORM_MESSAGING_NETTY_TLS_SSL_PROTOCOLS", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.hostnameVerification", field: "STORM_MESSAGING_NETTY_TLS_HOSTNAME_VERIFICATION", class: "Config", default: true, checks: [{"is": "IsBoolean"}]}
   - {key: "storm.messaging.netty.flush_timeout_ms", field: "STORM_MESSAGING_NETTY_FLUSH_TIMEOUT_MS", class: "Config", default: 600000, checks: [{"is": "IsLong"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "supervisor.run.worker.as.user", field: "SUPERVISOR_RUN_WORKER_AS_USER", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "supervisor.worker.heartbeats.max.timeout.secs", field: "SUPERVISOR_WORKER_HEARTBEATS_MAX_TIMEOUT_SECS", class: "Config", default: 600, checks: [{"is": "IsInteger"}]}
@@ -282,7 +298,7 @@ keys:
   - {key: "storm.blobstore.dependency.jar.upload.chunk.size.bytes", field: "STORM_BLOBSTORE_DEPENDENCY_JAR_UPLOAD_CHUNK_SIZE_BYTES", class: "Config", default: 1048576, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
   - {key: "storm.topology.submission.notifier.plugin.class", field: "STORM_TOPOLOGY_SUBMISSION_NOTIFIER_PLUGIN", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "nimbus.impersonation.acl", field: "NIMBUS_IMPERSONATION_ACL", class: "Config", checks: [{"is": "IsMapEntryCustom", "keyValidatorClasses": ["org.apache.storm.validation.ConfigValidation$StringValidator"], "valueValidatorClasses": ["org.apache.storm.validation.ConfigValidation$ImpersonationAclUserEntryValidator"]}]}
-  - {key: "nimbus.scheduler.strategy.class.whitelist", field: "NIMBUS_SCHEDULER_STRATEGY_CLASS_WHITELIST", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.scheduler.strategy.class.whitelist", field: "NIMBUS_SCHEDULER_STRATEGY_CLASS_WHITELIST", class: "Config", default: ["org.apache.storm.scheduler.resource.strategies.scheduling.DefaultResourceAwareStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.DefaultResourceAwareStrategyOld", "org.apache.storm.scheduler.resource.strategies.scheduling.GenericResourceAwareStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.GenericResourceAwareStrategyOld", "org.apache.storm.scheduler.resource.strategies.scheduling.RoundRobinResourceAwareStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.ConstraintSolverStrategy"], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
   - {key: "supervisor.worker.launcher", field: "SUPERVISOR_WORKER_LAUNCHER", class: "Config", checks: [{"is": "IsString"}]}
   - {key: "supervisor.worker.version.classpath.map", field: "SUPERVISOR_WORKER_VERSION_CLASSPATH_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
   - {key: "supervisor.worker.version.main.map", field: "SUPERVISOR_WORKER_VERSION_MAIN_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
@@ -325,6 +341,9 @@ keys:
   - {key: "blacklist.scheduler.strategy", field: "BLACKLIST_SCHEDULER_STRATEGY", class: "DaemonConfig", default: "org.apache.storm.scheduler.blacklist.strategies.DefaultBlacklistStrategy", checks: [{"is": "NotNull"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.scheduler.blacklist.strategies.IBlacklistStrategy"}]}
   - {key: "blacklist.scheduler.assume.supervisor.bad.based.on.bad.slot", field: "BLACKLIST_SCHEDULER_ASSUME_SUPERVISOR_BAD_BASED_ON_BAD_SLOT", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
   - {key: "scheduler.display.resource", field: "SCHEDULER_DISPLAY_RESOURCE", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "nimbus.even.rebalance.idle.supervisor.enabled", field: "NIMBUS_EVEN_REBALANCE_ON_IDLE_SUPERVISOR_ENABLED", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "nimbus.even.rebalance.max.free.per.topology", field: "NIMBUS_EVEN_REBALANCE_MAX_FREE_PER_TOPOLOGY", class: "DaemonConfig", default: 0, checks: [{"is": "IsInteger"}]}
+  - {key: "nimbus.even.rebalance.idle.supervisor.min.stable.rounds", field: "NIMBUS_EVEN_REBALANCE_IDLE_SUPERVISOR_MIN_STABLE_ROUNDS", class: "DaemonConfig", default: 3, checks: [{"is": "IsInteger"}]}
   - {key: "storm.health.check.dir", field: "STORM_HEALTH_CHECK_DIR", class: "DaemonConfig", default: "healthchecks", checks: [{"is": "IsString"}]}
   - {key: "storm.health.check.timeout.ms", field: "STORM_HEALTH_CHECK_TIMEOUT_MS", class: "DaemonConfig", default: 5000, checks: [{"is": "IsNumber"}]}
   - {key: "storm.health.check.fail.on.timeouts", field: "STORM_HEALTH_CHECK_FAIL_ON_TIMEOUTS", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
@@ -334,7 +353,6 @@ keys:
   - {key: "nimbus.monitor.freq.secs", field: "NIMBUS_MONITOR_FREQ_SECS", class: "DaemonConfig", default: 10, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "nimbus.cleanup.inbox.freq.secs", field: "NIMBUS_CLEANUP_INBOX_FREQ_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "nimbus.inbox.jar.expiration.secs", field: "NIMBUS_INBOX_JAR_EXPIRATION_SECS", class: "DaemonConfig", default: 3600, checks: [{"is": "IsInteger"}]}
-  - {key: "nimbus.supervisor.timeout.secs", field: "NIMBUS_SUPERVISOR_TIMEOUT_SECS", class: "DaemonConfig", default: 60, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "nimbus.task.launch.secs", field: "NIMBUS_TASK_LAUNCH_SECS", class: "DaemonConfig", default: 120, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
   - {key: "nimbus.file.copy.expiration.secs", field: "NIMBUS_FILE_COPY_EXPIRATION_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsInteger"}]}
   - {key: "nimbus.topology.validator", field: "NIMBUS_TOPOLOGY_VALIDATOR", class: "DaemonConfig", default: "org.apache.storm.nimbus.DefaultTopologyValidator", checks: [{"is": "IsString"}]}
@@ -352,6 +370,7 @@ keys:
   - {key: "ui.title", field: "UI_TITLE", class: "DaemonConfig", default: "Storm UI", checks: [{"is": "IsString"}]}
   - {key: "ui.disable.http.binding", field: "UI_DISABLE_HTTP_BINDING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
   - {key: "ui.disable.spout.lag.monitoring", field: "UI_DISABLE_SPOUT_LAG_MONITORING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "ui.enable.jsonp", field: "UI_ENABLE_JSONP", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
   - {key: "logviewer.disable.http.binding", field: "LOGVIEWER_DISABLE_HTTP_BINDING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
   - {key: "drpc.disable.http.binding", field: "DRPC_DISABLE_HTTP_BINDING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
   - {key: "ui.project.bugtracker.url", field: "UI_PROJECT_BUGTRACKER_URL", class: "DaemonConfig", checks: [{"is": "IsString"}]}
@@ -394,8 +413,8 @@ keys:
   - {key: "ui.https.want.client.auth", field: "UI_HTTPS_WANT_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
   - {key: "ui.https.need.client.auth", field: "UI_HTTPS_NEED_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
   - {key: "ui.https.enable.ssl.reload", field: "UI_HTTPS_ENABLE_SSL_RELOAD", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
-  - {key: "pacemaker.max.threads", field: "PACEMAKER_MAX_THREADS", class: "DaemonConfig", default: 50, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
-  - {key: "pacemaker.childopts", field: "PACEMAKER_CHILDOPTS", class: "DaemonConfig", default: "-Xmx1024m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "pacemaker.max.threads", field: "PACEMAKER_MAX_THREADS", class: "DaemonConfig", default: 50, deprecated: true, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.childopts", field: "PACEMAKER_CHILDOPTS", class: "DaemonConfig", default: "-Xmx1024m", deprecated: true, checks: [{"is": "IsStringOrStringList"}]}
   - {key: "drpc.http.port", field: "DRPC_HTTP_PORT", class: "DaemonConfig", default: 3774, checks: [{"is": "IsInteger"}]}
   - {key: "drpc.https.port", field: "DRPC_HTTPS_PORT", class: "DaemonConfig", default: -1, checks: [{"is": "IsInteger"}]}
   - {key: "drpc.https.keystore.path", field: "DRPC_HTTPS_KEYSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}

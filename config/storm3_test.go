@@ -35,13 +35,38 @@ func TestKeysOfStorm3AreChecked(t *testing.T) {
 		"open interval (0, 1), got: 1.5":                    {TopologyStatsEwmaSmoothingFactor: 1.5},
 		"TOPOLOGY_TUPLE_COMPRESSION_ENABLE must be of type": {TopologyTupleCompressionEnable: "yes"},
 		"TLS_HOSTNAME_VERIFICATION must be of type":         {StormMessagingNettyTlsHostnameVerification: "no"},
+		"requires topology.stats.ewma.enable=true":          {TopologyUpstreamFeedbackEnable: true},
 		"TOPOLOGY_TRACING_TRACER must be of type":           {TopologyTracingTracer: true},
 	} {
 		if err := ValidateTopology(conf); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v gives %v, want %q", conf, err, says)
 		}
 	}
-	if builtin, err := Builtin(); err != nil || builtin.Has(StormCompressionZstdLevel) {
-		t.Errorf("the defaults of Storm %s have a key of Storm 3 (%v)", TableVersion, err)
+}
+
+func TestConfOfStorm2StaysValid(t *testing.T) {
+	t.Parallel()
+	conf := Conf{
+		NimbusSupervisorTimeoutSecs: int64(60), TopologyBackpressureEnable: true, BlobstoreHdfsKeytab: "/keytab",
+		NimbusThriftTlsServerKeystorePassword: nil, // Storm 3 refuses null here.
+	}
+	if err := Validate(conf); err != nil {
+		t.Error(err)
+	}
+	if unknown := UnknownKeys(conf); len(unknown) > 0 {
+		t.Errorf("warnings %q", unknown)
+	}
+}
+
+func TestDefaultsOfOneReleaseDoNotReachTheOther(t *testing.T) {
+	t.Parallel()
+	const delegates = "org.apache.storm.serialization."
+	const gzip, zstd = delegates + "GzipThriftSerializationDelegate", delegates + "ZstdBridgeThriftSerializationDelegate"
+	for _, c := range []struct{ onNimbus, release, want string }{{zstd, "2.8.3", gzip}, {gzip, "3.2.0", zstd}} {
+		dir := home(t, "lib-worker", c.release, StormMetaSerializationDelegate+": "+c.want)
+		conf, err := ForRelease(Conf{StormMetaSerializationDelegate: c.onNimbus}, dir+"/lib-worker/*")
+		if have := conf[StormMetaSerializationDelegate]; err != nil || have != c.want {
+			t.Errorf("a topology of Storm %s gets %v (%v)", c.release, have, err)
+		}
 	}
 }

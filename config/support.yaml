@@ -447,6 +447,7 @@ honoured:
   - ui.childopts
   - ui.disable.http.binding
   - ui.disable.spout.lag.monitoring
+  - ui.enable.jsonp
   - ui.filter
   - ui.filter.params
   - ui.header.buffer.bytes
@@ -512,6 +513,7 @@ workers:
   - storm.messaging.netty.tls.hostnameVerification
   - storm.messaging.netty.tls.require.open.ssl
   - storm.messaging.netty.transfer.batch.size
+  - storm.virtual.threads.enabled
   - storm.nimbus.retry.interval.millis
   - storm.nimbus.retry.intervalceiling.millis
   - storm.nimbus.retry.times
@@ -544,6 +546,9 @@ workers:
   - topology.enable.send.iconnection.metrics
   - topology.eventlogger.max.retained.files
   - topology.eventlogger.rotation.size.mb
+  - topology.executor.receive.control.buffer.size
+  - topology.executor.receive.control.queue.enable
+  - topology.fall.back.on.java.serialization.filter
   - topology.producer.batch.dynamic
   - topology.producer.batch.size
   - topology.serialized.message.size.metrics
@@ -568,6 +573,7 @@ workers:
   - topology.trident.batch.emit.interval.millis
   - topology.trident.windowing.cache.tuple.limit
   - topology.tuple.compression.threshold
+  - topology.tuple.deserialization.strict.enable
   - topology.tuple.serializer.blowfish.key
   - topology.upstream.feedback.enable
   - topology.upstream.feedback.freq.secs

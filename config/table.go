@@ -26,9 +26,10 @@ type keySpec struct {
 	field      string // name of the constant in Storm, which its error texts use
 	class      keyClass
 	def        string // default as JSON; "" if there is none
+	storm2Def  string // default of Storm 2, if that has another one
 	deprecated bool
 	reloadable bool
-	storm3     bool // Storm 3 has added the key, so its default is not built in
+	only       int // the one major release of Storm that has the key, or 0
 	checks     []check
 }
 
@@ -66,7 +67,7 @@ func defaultsOf(keep func(*keySpec) bool) (Conf, error) {
 	out := make(Conf, len(keyTable))
 	for i := range keyTable {
 		s := &keyTable[i]
-		if s.def == "" || s.storm3 || !keep(s) {
+		if s.def == "" || s.only == 2 || !keep(s) {
 			continue
 		}
 		v, err := parseJSONValue([]byte(s.def))
@@ -84,15 +85,21 @@ func Reloadable(key string) bool {
 	return ok && s.reloadable
 }
 
-// StormKeys returns the keys that Storm [TableVersion] declares or has defaults for, without repeats, in the order of the table.
+// StormKeys returns the keys that Storm [TableVersion] or Storm 2.8 declares or has defaults for, without repeats, in the order of the table.
 func StormKeys() []string {
 	out := make([]string, 0, len(keyTable))
 	seen := map[string]bool{}
 	for i := range keyTable {
-		if s := &keyTable[i]; s.class != classGust && !s.storm3 && !seen[s.key] {
+		if s := &keyTable[i]; s.class != classGust && !seen[s.key] {
 			seen[s.key] = true
 			out = append(out, s.key)
 		}
 	}
 	return out
+}
+
+// InRelease reports whether a key of Storm exists in the given major release.
+func InRelease(key string, major int) bool {
+	s, ok := lookup(key)
+	return ok && s.class != classGust && slices.Contains([]int{0, major}, s.only)
 }

@@ -140,7 +140,7 @@ func TestRoutes(t *testing.T) {
 
 func TestLimits(t *testing.T) {
 	t.Parallel()
-	b := start(t, config.Conf{config.GustUiJsonp: true}, nil)
+	b := start(t, config.Conf{config.UiEnableJsonp: true}, nil)
 	b.write("a/1/worker.log", strings.Repeat("q", maxPage+5))
 	const file = "?file=a/1/worker.log"
 	for path, want := range map[string]int{

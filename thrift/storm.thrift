@@ -281,7 +281,7 @@ struct ExecutorStats {
 struct ClusterWorkerHeartbeat {
   1: required string storm_id;
   2: required map<ExecutorInfo, ExecutorStats> executor_stats;
-  3: required i32 time_secs;
+  3: required i64 time_secs;
   4: required i32 uptime_secs;
 }
 
@@ -463,7 +463,7 @@ struct LSTopoHistoryList {
 }
 
 struct LSWorkerHeartbeat {
-  1: required i32 time_secs;
+  1: required i64 time_secs;
   2: required string topology_id;
   3: required list<ExecutorInfo> executors;
   4: required i32 port;
@@ -649,7 +649,7 @@ struct SupervisorPageInfo {
 struct SupervisorWorkerHeartbeat {
   1: required string storm_id;
   2: required list<ExecutorInfo> executors;
-  3: required i32 time_secs;
+  3: required i64 time_secs;
 }
 
 struct SupervisorWorkerHeartbeats {

@@ -25,7 +25,7 @@ type Redis struct {
 
 // NewRedis starts redis-server for this machine alone. It ends with the bench, whatever ends that.
 func (s *Site) NewRedis(ctx context.Context) (*Redis, error) {
-	jars, err := testbed.Find("GUST_STORM_REDIS", filepath.Join("build", "storm-redis", testbed.Version), "storm-redis-"+testbed.Version+".jar", "make storm-redis")
+	jars, err := testbed.Find("GUST_STORM_REDIS", filepath.Join("build", "storm-redis", testbed.Storm2), "storm-redis-"+testbed.Storm2+".jar", "make storm-redis")
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Writes config/keys.yaml anew from the JARs of one Apache Storm release. Needs a JDK and Maven.
+# Writes config/keys.yaml anew from the JARs of one Apache Storm release, or config/keys_storm2.yaml if that is a Storm 2.
+# Needs a JDK and Maven.
 #   config/gen/regen.sh [version]
 set -eu
-version=${1:-2.8.3}
+version=${1:-3.2.0}
 here=$(cd "$(dirname "$0")" && pwd)
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
@@ -23,4 +24,7 @@ POM
 javac -cp "$tmp/lib/*" -d "$tmp/classes" "$here/DumpKeys.java"
 java -Xmx256m -cp "$tmp/classes:$tmp/lib/*" DumpKeys "$version" \
 	"$tmp/lib/storm-client-$version.jar" "$tmp/lib/storm-server-$version.jar" >"$tmp/keys.yaml"
-mv "$tmp/keys.yaml" "$here/../keys.yaml"
+case $version in
+2.*) mv "$tmp/keys.yaml" "$here/../keys_storm2.yaml" ;;
+*) mv "$tmp/keys.yaml" "$here/../keys.yaml" ;;
+esac

@@ -5,7 +5,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -39,8 +38,10 @@ type key struct {
 	Doc        string    `yaml:"doc"`
 	Type       string    `yaml:"type"` // for the page, where there are no checks to tell
 
-	Again       bool `yaml:"-"`
-	storm3      bool
+	Again       bool      `yaml:"-"`
+	only        int       // the one major release of Storm that has the key, or 0
+	older       yaml.Node // the default of Storm 2
+	olderJSON   string
 	defaultJSON string
 	readBy      []string // parts of gust, sorted
 	effect      effect
@@ -68,6 +69,10 @@ func readTable(stormPath, gustPath string) (*table, error) {
 	if err := readYAML(stormPath, &t); err != nil {
 		return nil, err
 	}
+	var older table
+	if err := readYAML(filepath.Join(filepath.Dir(stormPath), "keys_storm2.yaml"), &older); err != nil {
+		return nil, err
+	}
 	var ours struct {
 		Keys []key             `yaml:"keys"`
 		Also []key             `yaml:"also"`
@@ -88,11 +93,7 @@ func readTable(stormPath, gustPath string) (*table, error) {
 		k := &ours.Also[i]
 		k.Field = strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(k.Key))
 	}
-	added, err := readStorm3(filepath.Join(filepath.Dir(stormPath), "keys_storm3.yaml"))
-	if err != nil {
-		return nil, err
-	}
-	t.Keys = slices.Concat(t.Keys, added, ours.Keys, ours.Also)
+	t.Keys = slices.Concat(withStorm2(t.Keys, older.Keys), ours.Keys, ours.Also)
 	seen := map[string]bool{}
 	for i := range t.Keys {
 		k := &t.Keys[i]
@@ -109,24 +110,14 @@ func readTable(stormPath, gustPath string) (*table, error) {
 		if k.defaultJSON, err = nodeJSON(&k.Default); err != nil {
 			return nil, fmt.Errorf("default of %s: %w", k.Key, err)
 		}
+		if k.olderJSON, err = nodeJSON(&k.older); err != nil {
+			return nil, fmt.Errorf("default of %s in Storm 2: %w", k.Key, err)
+		}
 	}
 	for k := range ours.Docs {
 		return nil, fmt.Errorf("%s: docs has %q, which is no key of Storm %s", gustPath, k, t.Version)
 	}
 	return &t, checkNames(&t)
-}
-
-// readStorm3 reads the keys that Storm 3 has added.
-func readStorm3(path string) ([]key, error) {
-	var t table
-	if err := readYAML(path, &t); err != nil {
-		return nil, err
-	}
-	for i := range t.Keys {
-		k := &t.Keys[i]
-		k.storm3, k.Field = true, cmp.Or(k.Field, strings.ToUpper(strings.ReplaceAll(k.Key, ".", "_")))
-	}
-	return t.Keys, nil
 }
 
 // checkNames makes sure that no two keys get the same constant.
@@ -220,6 +211,10 @@ func (k key) typeName() string {
 	case has("IsInteger", "IsLong", "IsPowerOf2"):
 		return "integer"
 	case has("IsNumber", "IsPositiveNumber"):
+		return "number"
+	case slices.ContainsFunc(k.Checks, func(c check) bool { return strings.HasSuffix(c.ValidatorClass, "$ZstdLevelValidator") }):
+		return "integer"
+	case slices.ContainsFunc(k.Checks, func(c check) bool { return strings.HasSuffix(c.ValidatorClass, "$ZeroOneOpenIntervalValidator") }):
 		return "number"
 	case has("IsString", "Password"):
 		return "string"

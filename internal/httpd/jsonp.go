@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has JSONP, which Storm's routes speak where gust.ui.jsonp is set.
+// This file has JSONP, which Storm's routes speak where ui.enable.jsonp or gust.ui.jsonp is set.
 
 package httpd
 
@@ -23,7 +23,7 @@ type Callback string
 
 // CallbackOf gives the one that a request asks for, if the conf allows that and it is nothing but a name.
 func CallbackOf(r *http.Request, conf config.Conf) Callback {
-	if !conf.Bool(config.GustUiJsonp, false) {
+	if !conf.Bool(config.UiEnableJsonp, false) && !conf.Bool(config.GustUiJsonp, false) {
 		return ""
 	}
 	return Callback(callbackName().FindString(r.URL.Query().Get("callback")))

@@ -6,14 +6,18 @@ package testbed
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 )
 
-// Version is the Storm release that gust is compared with.
-const Version = "2.8.3"
+// Storm2 is the release for teams on Storm 2. The tests also take Storm's connectors and other modules from it.
+const Storm2 = "2.8.3"
+
+// Version is the Storm release that the tests run on and compare gust with.
+var Version = cmp.Or(os.Getenv("STORM_VERSION"), "3.2.0") //nolint:gochecknoglobals // one release for a whole run
 
 // Root is the checkout: the nearest parent of the working directory with the go.mod of gust itself.
 func Root() (string, error) {

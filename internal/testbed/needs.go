@@ -64,10 +64,17 @@ func NeedJava(tb testing.TB) {
 // UseJava17 makes Java 17 the JDK of all processes that the test starts. Storm 2.8.3 and Spark 4.1 cannot log in on Java 24 or later.
 func UseJava17(tb testing.TB) {
 	tb.Helper()
-	home, err := filepath.EvalSymlinks(NeedPart(tb, "build/jdk-17", "make jres"))
+	home, err := filepath.EvalSymlinks(NeedPart(tb, "build/jdk-17", "make storm2"))
 	Must(tb, err)
 	tb.Setenv("JAVA_HOME", home)
 	tb.Setenv("PATH", filepath.Join(home, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
+}
+
+// UseStorm2 makes Storm 2.8 the Storm home, and Java 17 the JDK, of all processes that the test starts.
+func UseStorm2(tb testing.TB) {
+	tb.Helper()
+	tb.Setenv("GUST_STORM_HOME", NeedPart(tb, "build/storm-home/"+Storm2, "make storm2"))
+	UseJava17(tb)
 }
 
 // UseOlderStorm makes an older release the Storm home of all processes that the test starts. Before 2.8.1, Storm cannot call Nimbus on

@@ -20,7 +20,7 @@ import (
 
 const usage = `usage: storm-home VERSION DIR [--server] [--plugin=JAR]
 
-Lays out a Storm home of Apache Storm VERSION (for example 2.8.3) in DIR, as
+Lays out a Storm home of Apache Storm VERSION (for example 3.2.0) in DIR, as
 "gust storm-home VERSION --dir DIR --workers-only" does.
 
   --server      also lay out storm-server in DIR/lib

@@ -77,7 +77,9 @@ func run(ctx context.Context, idl, out string) error {
 }
 
 // prepare makes an IDL that the compiler accepts: list keys become i64 (that code is dropped later) and empty defaults go.
+// The time of a worker's heartbeat gets its type of Storm 2, to which [repair] adds that of Storm 3.
 func prepare(source []byte) []byte {
+	source = regexp.MustCompile(`(struct \w+WorkerHeartbeat \{[^}]*required) i64 time_secs`).ReplaceAll(source, []byte("$1 i32 time_secs"))
 	source = regexp.MustCompile(`map<list<i64>, `).ReplaceAll(source, []byte("map<i64, "))
 	return regexp.MustCompile(` = (\{\}|\[\]);`).ReplaceAll(source, []byte(";"))
 }

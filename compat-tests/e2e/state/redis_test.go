@@ -64,7 +64,7 @@ func redis(tb testing.TB) int {
 func redisJars(tb testing.TB) string {
 	tb.Helper()
 	dir := testbed.Need(tb, func() (string, error) {
-		return testbed.Find("GUST_STORM_REDIS", filepath.Join("build", "storm-redis", testbed.Version), "storm-redis-"+testbed.Version+".jar", "make storm-redis")
+		return testbed.Find("GUST_STORM_REDIS", filepath.Join("build", "storm-redis", testbed.Storm2), "storm-redis-"+testbed.Storm2+".jar", "make storm-redis")
 	})
 	return filepath.Join(dir, "*")
 }

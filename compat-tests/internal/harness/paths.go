@@ -14,7 +14,7 @@ import (
 )
 
 // Version is the Storm release that gust is compared with.
-const Version = testbed.Version
+var Version = testbed.Version //nolint:gochecknoglobals // one release for a whole run
 
 // Jar is the JAR of the topologies: $GUST_TOPOLOGIES, else the one that Maven
 // made in compat-tests/topologies/target.

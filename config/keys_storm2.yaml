@@ -1,0 +1,516 @@
+# SPDX-License-Identifier: Apache-2.0
+
+# Facts about the configuration keys of Apache Storm, read from its JARs by config/gen/regen.sh. Do not edit.
+# The order of keys and checks is the order in which Storm validates them.
+version: "2.8.3"
+keys:
+  - {key: "topology.tuple.serializer", field: "TOPOLOGY_TUPLE_SERIALIZER", class: "Config", default: "org.apache.storm.serialization.types.ListDelegateSerializer", checks: [{"is": "IsString"}]}
+  - {key: "topology.disable.loadaware.messaging", field: "TOPOLOGY_DISABLE_LOADAWARE_MESSAGING", class: "Config", default: false, checks: [{"is": "IsBoolean"}, {"is": "NotNull"}]}
+  - {key: "topology.localityaware.higher.bound", field: "TOPOLOGY_LOCALITYAWARE_HIGHER_BOUND", class: "Config", default: 0.8, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.localityaware.lower.bound", field: "TOPOLOGY_LOCALITYAWARE_LOWER_BOUND", class: "Config", default: 0.2, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.testing.always.try.serialize", field: "TOPOLOGY_TESTING_ALWAYS_TRY_SERIALIZE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.blobstore.map", field: "TOPOLOGY_BLOBSTORE_MAP", class: "Config", checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$MapOfStringToMapOfStringToObjectValidator"}]}
+  - {key: "worker.log.level.reset.poll.secs", field: "WORKER_LOG_LEVEL_RESET_POLL_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "task.credentials.poll.secs", field: "TASK_CREDENTIALS_POLL_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.backpressure.enable", field: "TOPOLOGY_BACKPRESSURE_ENABLE", class: "Config", deprecated: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.users", field: "TOPOLOGY_USERS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.groups", field: "TOPOLOGY_GROUPS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.readonly.users", field: "TOPOLOGY_READONLY_USERS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.readonly.groups", field: "TOPOLOGY_READONLY_GROUPS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.enable.message.timeouts", field: "TOPOLOGY_ENABLE_MESSAGE_TIMEOUTS", class: "Config", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.debug", field: "TOPOLOGY_DEBUG", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.version", field: "TOPOLOGY_VERSION", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.multilang.log.handler", field: "TOPOLOGY_MULTILANG_LOG_HANDLER", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.multilang.serializer", field: "TOPOLOGY_MULTILANG_SERIALIZER", class: "Config", default: "org.apache.storm.multilang.JsonSerializer", checks: [{"is": "IsString"}]}
+  - {key: "topology.workers", field: "TOPOLOGY_WORKERS", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.tasks", field: "TOPOLOGY_TASKS", class: "Config", default: null, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.component.resources.map", field: "TOPOLOGY_COMPONENT_RESOURCES_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.Number"}]}
+  - {key: "topology.component.resources.onheap.memory.mb", field: "TOPOLOGY_COMPONENT_RESOURCES_ONHEAP_MEMORY_MB", class: "Config", default: 128.0, checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.component.resources.offheap.memory.mb", field: "TOPOLOGY_COMPONENT_RESOURCES_OFFHEAP_MEMORY_MB", class: "Config", default: 0.0, checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.component.cpu.pcore.percent", field: "TOPOLOGY_COMPONENT_CPU_PCORE_PERCENT", class: "Config", default: 10.0, checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.acker.resources.onheap.memory.mb", field: "TOPOLOGY_ACKER_RESOURCES_ONHEAP_MEMORY_MB", class: "Config", checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.acker.resources.offheap.memory.mb", field: "TOPOLOGY_ACKER_RESOURCES_OFFHEAP_MEMORY_MB", class: "Config", checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.acker.cpu.pcore.percent", field: "TOPOLOGY_ACKER_CPU_PCORE_PERCENT", class: "Config", checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.metrics.consumer.resources.onheap.memory.mb", field: "TOPOLOGY_METRICS_CONSUMER_RESOURCES_ONHEAP_MEMORY_MB", class: "Config", checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.metrics.consumer.resources.offheap.memory.mb", field: "TOPOLOGY_METRICS_CONSUMER_RESOURCES_OFFHEAP_MEMORY_MB", class: "Config", checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.metrics.consumer.cpu.pcore.percent", field: "TOPOLOGY_METRICS_CONSUMER_CPU_PCORE_PERCENT", class: "Config", checks: [{"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.enable.v2.metrics.tick", field: "TOPOLOGY_ENABLE_V2_METRICS_TICK", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.v2.metrics.tick.interval.seconds", field: "TOPOLOGY_V2_METRICS_TICK_INTERVAL_SECONDS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.enable.send.iconnection.metrics", field: "TOPOLOGY_ENABLE_SEND_ICONNECTION_METRICS", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.state.provider", field: "TOPOLOGY_STATE_PROVIDER", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.state.provider.config", field: "TOPOLOGY_STATE_PROVIDER_CONFIG", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.state.checkpoint.interval.ms", field: "TOPOLOGY_STATE_CHECKPOINT_INTERVAL", class: "Config", default: 1000, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.worker.max.heap.size.mb", field: "TOPOLOGY_WORKER_MAX_HEAP_SIZE_MB", class: "Config", default: 768.0, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.scheduler.strategy", field: "TOPOLOGY_SCHEDULER_STRATEGY", class: "Config", default: "org.apache.storm.scheduler.resource.strategies.scheduling.DefaultResourceAwareStrategy", checks: [{"is": "NotNull"}, {"is": "IsString"}]}
+  - {key: "topology.ras.order.executors.by.proximity.needs", field: "TOPOLOGY_RAS_ORDER_EXECUTORS_BY_PROXIMITY_NEEDS", class: "Config", checks: []}
+  - {key: "topology.ras.constraints", field: "TOPOLOGY_RAS_CONSTRAINTS", class: "Config", checks: [{"is": "IsExactlyOneOf", "valueValidatorClasses": ["org.apache.storm.validation.ConfigValidation$ListOfListOfStringValidator", "org.apache.storm.validation.ConfigValidation$RasConstraintsTypeValidator"]}]}
+  - {key: "topology.spread.components", field: "TOPOLOGY_SPREAD_COMPONENTS", class: "Config", deprecated: true, checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.ras.constraint.max.state.search", field: "TOPOLOGY_RAS_CONSTRAINT_MAX_STATE_SEARCH", class: "Config", default: 10000, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.ras.one.executor.per.worker", field: "TOPOLOGY_RAS_ONE_EXECUTOR_PER_WORKER", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.ras.one.component.per.worker", field: "TOPOLOGY_RAS_ONE_COMPONENT_PER_WORKER", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.ras.constraint.max.time.secs", field: "TOPOLOGY_RAS_CONSTRAINT_MAX_TIME_SECS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.scheduler.favored.nodes", field: "TOPOLOGY_SCHEDULER_FAVORED_NODES", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.scheduler.unfavored.nodes", field: "TOPOLOGY_SCHEDULER_UNFAVORED_NODES", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.acker.executors", field: "TOPOLOGY_ACKER_EXECUTORS", class: "Config", default: null, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.ras.acker.executors.per.worker", field: "TOPOLOGY_RAS_ACKER_EXECUTORS_PER_WORKER", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.event.logger.register", field: "TOPOLOGY_EVENT_LOGGER_REGISTER", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$EventLoggerRegistryValidator"]}]}
+  - {key: "topology.eventlogger.executors", field: "TOPOLOGY_EVENTLOGGER_EXECUTORS", class: "Config", default: 0, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.message.timeout.secs", field: "TOPOLOGY_MESSAGE_TIMEOUT_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.kryo.register", field: "TOPOLOGY_KRYO_REGISTER", class: "Config", checks: [{"is": "IsKryoReg"}]}
+  - {key: "topology.kryo.decorators", field: "TOPOLOGY_KRYO_DECORATORS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.kryo.factory", field: "TOPOLOGY_KRYO_FACTORY", class: "Config", default: "org.apache.storm.serialization.DefaultKryoFactory", checks: [{"is": "IsString"}]}
+  - {key: "topology.skip.missing.kryo.registrations", field: "TOPOLOGY_SKIP_MISSING_KRYO_REGISTRATIONS", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.state.kryo.register", field: "TOPOLOGY_STATE_KRYO_REGISTER", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.metrics.consumer.register", field: "TOPOLOGY_METRICS_CONSUMER_REGISTER", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricRegistryValidator"]}]}
+  - {key: "topology.serialized.message.size.metrics", field: "TOPOLOGY_SERIALIZED_MESSAGE_SIZE_METRICS", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.worker.metrics", field: "TOPOLOGY_WORKER_METRICS", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "worker.metrics", field: "WORKER_METRICS", class: "Config", default: {"CGroupCpu": "org.apache.storm.metrics2.cgroup.CGroupCpu", "CGroupCpuGuarantee": "org.apache.storm.metrics2.cgroup.CGroupCpuGuarantee", "CGroupCpuGuaranteeByCfsQuota": "org.apache.storm.metrics2.cgroup.CGroupCpuGuaranteeByCfsQuota", "CGroupCpuStat": "org.apache.storm.metrics2.cgroup.CGroupCpuStat", "CGroupMemory": "org.apache.storm.metrics2.cgroup.CGroupMemoryUsage", "CGroupMemoryLimit": "org.apache.storm.metrics2.cgroup.CGroupMemoryLimit"}, checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "topology.max.task.parallelism", field: "TOPOLOGY_MAX_TASK_PARALLELISM", class: "Config", default: null, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.max.spout.pending", field: "TOPOLOGY_MAX_SPOUT_PENDING", class: "Config", default: null, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.sleep.spout.wait.strategy.time.ms", field: "TOPOLOGY_SLEEP_SPOUT_WAIT_STRATEGY_TIME_MS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.state.synchronization.timeout.secs", field: "TOPOLOGY_STATE_SYNCHRONIZATION_TIMEOUT_SECS", class: "Config", default: 60, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.stats.sample.rate", field: "TOPOLOGY_STATS_SAMPLE_RATE", class: "Config", default: 0.05, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.builtin.metrics.bucket.size.secs", field: "TOPOLOGY_BUILTIN_METRICS_BUCKET_SIZE_SECS", class: "Config", default: 60, checks: [{"is": "IsInteger"}]}
+  - {key: "topology.fall.back.on.java.serialization", field: "TOPOLOGY_FALL_BACK_ON_JAVA_SERIALIZATION", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.worker.childopts", field: "TOPOLOGY_WORKER_CHILDOPTS", class: "Config", default: null, checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.worker.gc.childopts", field: "TOPOLOGY_WORKER_GC_CHILDOPTS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.worker.logwriter.childopts", field: "TOPOLOGY_WORKER_LOGWRITER_CHILDOPTS", class: "Config", default: "-Xmx64m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.classpath", field: "TOPOLOGY_CLASSPATH", class: "Config", default: null, checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.classpath.beginning", field: "TOPOLOGY_CLASSPATH_BEGINNING", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "topology.environment", field: "TOPOLOGY_ENVIRONMENT", class: "Config", default: null, checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "topology.bolts.window.length.count", field: "TOPOLOGY_BOLTS_WINDOW_LENGTH_COUNT", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.bolts.window.length.duration.ms", field: "TOPOLOGY_BOLTS_WINDOW_LENGTH_DURATION_MS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.bolts.window.sliding.interval.count", field: "TOPOLOGY_BOLTS_SLIDING_INTERVAL_COUNT", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.bolts.window.sliding.interval.duration.ms", field: "TOPOLOGY_BOLTS_SLIDING_INTERVAL_DURATION_MS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.bolts.late.tuple.stream", field: "TOPOLOGY_BOLTS_LATE_TUPLE_STREAM", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.bolts.tuple.timestamp.max.lag.ms", field: "TOPOLOGY_BOLTS_TUPLE_TIMESTAMP_MAX_LAG_MS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.bolts.watermark.event.interval.ms", field: "TOPOLOGY_BOLTS_WATERMARK_EVENT_INTERVAL_MS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.bolts.message.id.field.name", field: "TOPOLOGY_BOLTS_MESSAGE_ID_FIELD_NAME", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.transactional.id", field: "TOPOLOGY_TRANSACTIONAL_ID", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.auto.task.hooks", field: "TOPOLOGY_AUTO_TASK_HOOKS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.executor.receive.buffer.size", field: "TOPOLOGY_EXECUTOR_RECEIVE_BUFFER_SIZE", class: "Config", default: 32768, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "topology.transfer.buffer.size", field: "TOPOLOGY_TRANSFER_BUFFER_SIZE", class: "Config", default: 1000, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "topology.transfer.batch.size", field: "TOPOLOGY_TRANSFER_BATCH_SIZE", class: "Config", default: 1, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "topology.tick.tuple.freq.secs", field: "TOPOLOGY_TICK_TUPLE_FREQ_SECS", class: "Config", default: null, checks: [{"is": "IsInteger"}]}
+  - {key: "topology.producer.batch.size", field: "TOPOLOGY_PRODUCER_BATCH_SIZE", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.executor.overflow.limit", field: "TOPOLOGY_EXECUTOR_OVERFLOW_LIMIT", class: "Config", default: 0, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}, {"is": "NotNull"}]}
+  - {key: "topology.backpressure.check.millis", field: "TOPOLOGY_BACKPRESSURE_CHECK_MILLIS", class: "Config", default: 50, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.batch.flush.interval.millis", field: "TOPOLOGY_BATCH_FLUSH_INTERVAL_MILLIS", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}, {"is": "NotNull"}]}
+  - {key: "topology.worker.shared.thread.pool.size", field: "TOPOLOGY_WORKER_SHARED_THREAD_POOL_SIZE", class: "Config", default: 4, checks: [{"is": "IsInteger"}]}
+  - {key: "topology.error.throttle.interval.secs", field: "TOPOLOGY_ERROR_THROTTLE_INTERVAL_SECS", class: "Config", default: 10, checks: [{"is": "IsInteger"}]}
+  - {key: "topology.max.error.report.per.interval", field: "TOPOLOGY_MAX_ERROR_REPORT_PER_INTERVAL", class: "Config", default: 5, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.trident.batch.emit.interval.millis", field: "TOPOLOGY_TRIDENT_BATCH_EMIT_INTERVAL_MILLIS", class: "Config", default: 500, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.trident.windowing.cache.tuple.limit", field: "TOPOLOGY_TRIDENT_WINDOWING_INMEMORY_CACHE_LIMIT", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.id", field: "STORM_ID", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.name", field: "TOPOLOGY_NAME", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.submitter.principal", field: "TOPOLOGY_SUBMITTER_PRINCIPAL", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.submitter.user", field: "TOPOLOGY_SUBMITTER_USER", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.auto-credentials", field: "TOPOLOGY_AUTO_CREDENTIALS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "topology.shellbolt.max.pending", field: "TOPOLOGY_SHELLBOLT_MAX_PENDING", class: "Config", default: 100, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.subprocess.timeout.secs", field: "TOPOLOGY_SUBPROCESS_TIMEOUT_SECS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.logging.sensitivity", field: "TOPOLOGY_LOGGING_SENSITIVITY", class: "Config", checks: [{"is": "IsString", "acceptedValues": ["S0", "S1", "S2", "S3"]}]}
+  - {key: "topology.logging.config", field: "TOPOLOGY_LOGGING_CONFIG_FILE", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.priority", field: "TOPOLOGY_PRIORITY", class: "Config", default: 29, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "transactional.zookeeper.root", field: "TRANSACTIONAL_ZOOKEEPER_ROOT", class: "Config", default: "/transactional", checks: [{"is": "IsString"}]}
+  - {key: "transactional.zookeeper.servers", field: "TRANSACTIONAL_ZOOKEEPER_SERVERS", class: "Config", default: null, checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "transactional.zookeeper.port", field: "TRANSACTIONAL_ZOOKEEPER_PORT", class: "Config", default: null, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.doAsUser", field: "STORM_DO_AS_USER", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "topology.isolate.machines", field: "TOPOLOGY_ISOLATED_MACHINES", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "topology.spout.wait.strategy", field: "TOPOLOGY_SPOUT_WAIT_STRATEGY", class: "Config", default: "org.apache.storm.policy.WaitStrategyProgressive", checks: [{"is": "IsString"}]}
+  - {key: "topology.spout.wait.park.microsec", field: "TOPOLOGY_SPOUT_WAIT_PARK_MICROSEC", class: "Config", default: 100, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.spout.wait.progressive.level1.count", field: "TOPOLOGY_SPOUT_WAIT_PROGRESSIVE_LEVEL1_COUNT", class: "Config", default: 0, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.spout.wait.progressive.level2.count", field: "TOPOLOGY_SPOUT_WAIT_PROGRESSIVE_LEVEL2_COUNT", class: "Config", default: 0, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.spout.wait.progressive.level3.sleep.millis", field: "TOPOLOGY_SPOUT_WAIT_PROGRESSIVE_LEVEL3_SLEEP_MILLIS", class: "Config", default: 1, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.bolt.wait.strategy", field: "TOPOLOGY_BOLT_WAIT_STRATEGY", class: "Config", default: "org.apache.storm.policy.WaitStrategyProgressive", checks: [{"is": "IsString"}]}
+  - {key: "topology.bolt.wait.park.microsec", field: "TOPOLOGY_BOLT_WAIT_PARK_MICROSEC", class: "Config", default: 100, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.bolt.wait.progressive.level1.count", field: "TOPOLOGY_BOLT_WAIT_PROGRESSIVE_LEVEL1_COUNT", class: "Config", default: 1, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.bolt.wait.progressive.level2.count", field: "TOPOLOGY_BOLT_WAIT_PROGRESSIVE_LEVEL2_COUNT", class: "Config", default: 1000, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.bolt.wait.progressive.level3.sleep.millis", field: "TOPOLOGY_BOLT_WAIT_PROGRESSIVE_LEVEL3_SLEEP_MILLIS", class: "Config", default: 1, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.backpressure.wait.strategy", field: "TOPOLOGY_BACKPRESSURE_WAIT_STRATEGY", class: "Config", default: "org.apache.storm.policy.WaitStrategyProgressive", checks: [{"is": "IsString"}]}
+  - {key: "topology.backpressure.wait.park.microsec", field: "TOPOLOGY_BACKPRESSURE_WAIT_PARK_MICROSEC", class: "Config", default: 100, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.backpressure.wait.progressive.level3.sleep.millis", field: "TOPOLOGY_BACKPRESSURE_WAIT_PROGRESSIVE_LEVEL3_SLEEP_MILLIS", class: "Config", default: 1, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.backpressure.wait.progressive.level1.count", field: "TOPOLOGY_BACKPRESSURE_WAIT_PROGRESSIVE_LEVEL1_COUNT", class: "Config", default: 1, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.backpressure.wait.progressive.level2.count", field: "TOPOLOGY_BACKPRESSURE_WAIT_PROGRESSIVE_LEVEL2_COUNT", class: "Config", default: 1000, checks: [{"is": "NotNull"}, {"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "topology.spout.recvq.skips", field: "TOPOLOGY_SPOUT_RECVQ_SKIPS", class: "Config", default: 3, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}, {"is": "NotNull"}]}
+  - {key: "topology.min.replication.count", field: "TOPOLOGY_MIN_REPLICATION_COUNT", class: "Config", default: 1, checks: [{"is": "IsNumber"}]}
+  - {key: "topology.max.replication.wait.time.sec", field: "TOPOLOGY_MAX_REPLICATION_WAIT_TIME_SEC", class: "Config", default: 60, checks: [{"is": "IsNumber"}]}
+  - {key: "pacemaker.servers", field: "PACEMAKER_SERVERS", class: "Config", default: [], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "pacemaker.port", field: "PACEMAKER_PORT", class: "Config", default: 6699, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.client.max.threads", field: "PACEMAKER_CLIENT_MAX_THREADS", class: "Config", default: 2, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.auth.method", field: "PACEMAKER_AUTH_METHOD", class: "Config", default: "NONE", checks: [{"is": "CustomValidator", "validatorClass": "org.apache.storm.validation.ConfigValidation$PacemakerAuthTypeValidator"}]}
+  - {key: "pacemaker.thrift.message.size.max", field: "PACEMAKER_THRIFT_MESSAGE_SIZE_MAX", class: "Config", default: 10485760, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.group.mapping.service.cache.duration.secs", field: "STORM_GROUP_MAPPING_SERVICE_CACHE_DURATION_SECS", class: "Config", default: 120, checks: [{"is": "IsInteger"}]}
+  - {key: "drpc.servers", field: "DRPC_SERVERS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "drpc.invocations.port", field: "DRPC_INVOCATIONS_PORT", class: "Config", default: 3773, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.nimbus.retry.times", field: "STORM_NIMBUS_RETRY_TIMES", class: "Config", default: 5, checks: [{"is": "IsNumber"}]}
+  - {key: "storm.nimbus.retry.interval.millis", field: "STORM_NIMBUS_RETRY_INTERVAL", class: "Config", default: 2000, checks: [{"is": "IsNumber"}]}
+  - {key: "storm.nimbus.retry.intervalceiling.millis", field: "STORM_NIMBUS_RETRY_INTERVAL_CEILING", class: "Config", default: 60000, checks: [{"is": "IsNumber"}]}
+  - {key: "nimbus.thrift.transport", field: "NIMBUS_THRIFT_TRANSPORT_PLUGIN", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.port", field: "NIMBUS_THRIFT_PORT", class: "Config", default: 6627, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.queue.size", field: "NIMBUS_QUEUE_SIZE", class: "Config", default: 100000, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.local.assignments.backend.class", field: "NIMBUS_LOCAL_ASSIGNMENTS_BACKEND_CLASS", class: "Config", default: "org.apache.storm.assignments.InMemoryAssignmentBackend", checks: [{"is": "IsString"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.assignments.ILocalAssignmentsBackend"}]}
+  - {key: "nimbus.thrift.threads", field: "NIMBUS_THRIFT_THREADS", class: "Config", default: 64, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.thrift.max_buffer_size", field: "NIMBUS_THRIFT_MAX_BUFFER_SIZE", class: "Config", default: 1048576, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.thrift.socket.timeout.ms", field: "STORM_THRIFT_SOCKET_TIMEOUT_MS", class: "Config", default: 600000, checks: [{"is": "IsInteger"}]}
+  - {key: "nimbus.thrift.tls.port", field: "NIMBUS_THRIFT_TLS_PORT", class: "Config", default: 0, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "nimbus.thrift.tls.transport", field: "NIMBUS_THRIFT_TLS_TRANSPORT_PLUGIN", class: "Config", default: "org.apache.storm.security.auth.tls.TlsTransportPlugin", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.auth.required", field: "NIMBUS_THRIFT_TLS_CLIENT_AUTH_REQUIRED", class: "Config", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "nimbus.thrift.tls.server.keystore.path", field: "NIMBUS_THRIFT_TLS_SERVER_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.server.keystore.password", field: "NIMBUS_THRIFT_TLS_SERVER_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.server.only", field: "NIMBUS_THRIFT_TLS_SERVER_ONLY", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "nimbus.thrift.tls.server.truststore.path", field: "NIMBUS_THRIFT_TLS_SERVER_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.server.truststore.password", field: "NIMBUS_THRIFT_TLS_SERVER_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.keystore.path", field: "NIMBUS_THRIFT_TLS_CLIENT_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.keystore.password", field: "NIMBUS_THRIFT_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.key.path", field: "NIMBUS_THRIFT_TLS_CLIENT_KEY_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.cert.path", field: "NIMBUS_THRIFT_TLS_CLIENT_CERT_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.truststore.path", field: "NIMBUS_THRIFT_TLS_CLIENT_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.client.truststore.password", field: "NIMBUS_THRIFT_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.thrift.tls.threads", field: "NIMBUS_THRIFT_TLS_THREADS", class: "Config", default: 64, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.thrift.tls.max_buffer_size", field: "NIMBUS_THRIFT_TLS_MAX_BUFFER_SIZE", class: "Config", default: 1048576, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.thrift.tls.socket.timeout.ms", field: "STORM_THRIFT_TLS_SOCKET_TIMEOUT_MS", class: "Config", default: 600000, checks: [{"is": "IsInteger"}]}
+  - {key: "topology.worker.nimbus.thrift.client.use.tls", field: "TOPOLOGY_WORKER_NIMBUS_THRIFT_CLIENT_USE_TLS", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "nimbus.thrift.client.use.tls", field: "NIMBUS_THRIFT_CLIENT_USE_TLS", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "supervisor.thrift.tls.client.auth.required", field: "SUPERVISOR_THRIFT_TLS_CLIENT_AUTH_REQUIRED", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "supervisor.thrift.tls.server.keystore.path", field: "SUPERVISOR_THRIFT_TLS_SERVER_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.server.keystore.password", field: "SUPERVISOR_THRIFT_TLS_SERVER_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.server.truststore.path", field: "SUPERVISOR_THRIFT_TLS_SERVER_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.server.truststore.password", field: "SUPERVISOR_THRIFT_TLS_SERVER_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.keystore.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.keystore.password", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.truststore.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.truststore.password", field: "SUPERVISOR_THRIFT_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.key.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_KEY_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.tls.client.cert.path", field: "SUPERVISOR_THRIFT_TLS_CLIENT_CERT_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.thrift.client.use.tls", field: "SUPERVISOR_THRIFT_CLIENT_USE_TLS", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "drpc.thrift.transport", field: "DRPC_THRIFT_TRANSPORT_PLUGIN", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "drpc.port", field: "DRPC_PORT", class: "Config", default: 3772, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "drpc.queue.size", field: "DRPC_QUEUE_SIZE", class: "Config", default: 128, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "drpc.worker.threads", field: "DRPC_WORKER_THREADS", class: "Config", default: 64, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "drpc.max_buffer_size", field: "DRPC_MAX_BUFFER_SIZE", class: "Config", default: 1048576, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "drpc.invocations.thrift.transport", field: "DRPC_INVOCATIONS_THRIFT_TRANSPORT_PLUGIN", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "drpc.invocations.threads", field: "DRPC_INVOCATIONS_THREADS", class: "Config", default: 64, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.group.mapping.service.params", field: "STORM_GROUP_MAPPING_SERVICE_PARAMS", class: "Config", default: null, checks: [{"is": "IsType", "type": "java.util.Map"}]}
+  - {key: "storm.thrift.transport", field: "STORM_THRIFT_TRANSPORT_PLUGIN", class: "Config", default: "org.apache.storm.security.auth.SimpleTransportPlugin", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.worker.timeout.secs", field: "SUPERVISOR_WORKER_TIMEOUT_SECS", class: "Config", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "worker.max.timeout.secs", field: "WORKER_MAX_TIMEOUT_SECS", class: "Config", default: 600, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "topology.worker.timeout.secs", field: "TOPOLOGY_WORKER_TIMEOUT_SECS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "supervisor.worker.shutdown.sleep.secs", field: "SUPERVISOR_WORKER_SHUTDOWN_SLEEP_SECS", class: "Config", default: 3, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.zookeeper.servers", field: "STORM_ZOOKEEPER_SERVERS", class: "Config", default: ["localhost"], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "storm.zookeeper.port", field: "STORM_ZOOKEEPER_PORT", class: "Config", default: 2181, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.zookeeper.superACL", field: "STORM_ZOOKEEPER_SUPERACL", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.drpcACL", field: "STORM_ZOOKEEPER_DRPC_ACL", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.topology.auth.scheme", field: "STORM_ZOOKEEPER_TOPOLOGY_AUTH_SCHEME", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.enable", field: "ZK_SSL_ENABLE", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.zookeeper.ssl.keystore.path", field: "STORM_ZOOKEEPER_SSL_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.keystore.password", field: "STORM_ZOOKEEPER_SSL_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.truststore.path", field: "STORM_ZOOKEEPER_SSL_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.truststore.password", field: "STORM_ZOOKEEPER_SSL_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.ssl.hostnameVerification", field: "STORM_ZOOKEEPER_SSL_HOSTNAME_VERIFICATION", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.meta.serialization.delegate", field: "STORM_META_SERIALIZATION_DELEGATE", class: "Config", default: "org.apache.storm.serialization.GzipThriftSerializationDelegate", checks: [{"is": "IsString"}]}
+  - {key: "topology.metrics.reporters", field: "TOPOLOGY_METRICS_REPORTERS", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricReportersValidator"]}]}
+  - {key: "storm.topology.metrics.system.reporters", field: "STORM_TOPOLOGY_METRICS_SYSTEM_REPORTERS", class: "Config", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricReportersValidator"]}]}
+  - {key: "storm.metrics.reporters", field: "STORM_METRICS_REPORTERS", class: "Config", deprecated: true, checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$MetricReportersValidator"]}]}
+  - {key: "client.blobstore.class", field: "CLIENT_BLOBSTORE", class: "Config", default: "org.apache.storm.blobstore.NimbusBlobStore", checks: [{"is": "IsString"}]}
+  - {key: "blobstore.dir", field: "BLOBSTORE_DIR", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "blobstore.cleanup.enable", field: "BLOBSTORE_CLEANUP_ENABLE", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "blobstore.hdfs.principal", field: "BLOBSTORE_HDFS_PRINCIPAL", class: "Config", deprecated: true, checks: [{"is": "IsString"}]}
+  - {key: "blobstore.hdfs.keytab", field: "BLOBSTORE_HDFS_KEYTAB", class: "Config", deprecated: true, checks: [{"is": "IsString"}]}
+  - {key: "storm.blobstore.replication.factor", field: "STORM_BLOBSTORE_REPLICATION_FACTOR", class: "Config", default: 3, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "storm.hdfs.login.principal", field: "STORM_HDFS_LOGIN_PRINCIPAL", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.hdfs.login.keytab", field: "STORM_HDFS_LOGIN_KEYTAB", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.local.hostname", field: "STORM_LOCAL_HOSTNAME", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.seeds", field: "NIMBUS_SEEDS", class: "Config", default: ["localhost"], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.users", field: "NIMBUS_USERS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.groups", field: "NIMBUS_GROUPS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "storm.cluster.mode", field: "STORM_CLUSTER_MODE", class: "Config", default: "distributed", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.root", field: "STORM_ZOOKEEPER_ROOT", class: "Config", default: "/storm", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.topology.auth.payload", field: "STORM_ZOOKEEPER_TOPOLOGY_AUTH_PAYLOAD", class: "Config", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "storm.zookeeper.auth.scheme", field: "STORM_ZOOKEEPER_AUTH_SCHEME", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.auth.payload", field: "STORM_ZOOKEEPER_AUTH_PAYLOAD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.network.topography.plugin", field: "STORM_NETWORK_TOPOGRAPHY_PLUGIN", class: "Config", default: "org.apache.storm.networktopography.DefaultRackDNSToSwitchMapping", checks: [{"is": "NotNull"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.networktopography.DNSToSwitchMapping"}]}
+  - {key: "worker.gc.childopts", field: "WORKER_GC_CHILDOPTS", class: "Config", default: "", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "worker.childopts", field: "WORKER_CHILDOPTS", class: "Config", default: "-Xmx%HEAP-MEM%m -XX:+IgnoreUnrecognizedVMOptions -XX:+PrintGCDetails -Xloggc:artifacts/gc.log -XX:+PrintGCDateStamps -XX:+PrintGCTimeStamps -XX:+UseGCLogFileRotation -XX:NumberOfGCLogFiles=10 -XX:GCLogFileSize=1M -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=artifacts/heapdump", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "worker.heap.memory.mb", field: "WORKER_HEAP_MEMORY_MB", class: "Config", default: 768, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.memory.capacity.mb", field: "SUPERVISOR_MEMORY_CAPACITY_MB", class: "Config", default: 4096.0, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.cpu.capacity", field: "SUPERVISOR_CPU_CAPACITY", class: "Config", default: 400.0, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.thrift.port", field: "SUPERVISOR_THRIFT_PORT", class: "Config", default: 6628, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.thrift.transport", field: "SUPERVISOR_THRIFT_TRANSPORT_PLUGIN", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.queue.size", field: "SUPERVISOR_QUEUE_SIZE", class: "Config", default: 128, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.thrift.threads", field: "SUPERVISOR_THRIFT_THREADS", class: "Config", default: 16, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.thrift.max_buffer_size", field: "SUPERVISOR_THRIFT_MAX_BUFFER_SIZE", class: "Config", default: 1048576, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.thrift.socket.timeout.ms", field: "SUPERVISOR_THRIFT_SOCKET_TIMEOUT_MS", class: "Config", default: 5000, checks: [{"is": "IsInteger"}]}
+  - {key: "supervisor.resources.map", field: "SUPERVISOR_RESOURCES_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.Number"}]}
+  - {key: "storm.local.mode.zmq", field: "STORM_LOCAL_MODE_ZMQ", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.messaging.transport", field: "STORM_MESSAGING_TRANSPORT", class: "Config", default: "org.apache.storm.messaging.netty.Context", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.authentication", field: "STORM_MESSAGING_NETTY_AUTHENTICATION", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.messaging.netty.buffer_size", field: "STORM_MESSAGING_NETTY_BUFFER_SIZE", class: "Config", default: 5242880, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.messaging.netty.buffer.high.watermark", field: "STORM_MESSAGING_NETTY_BUFFER_HIGH_WATERMARK", class: "Config", default: 16777216, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.messaging.netty.buffer.low.watermark", field: "STORM_MESSAGING_NETTY_BUFFER_LOW_WATERMARK", class: "Config", default: 8388608, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.messaging.netty.socket.backlog", field: "STORM_MESSAGING_NETTY_SOCKET_BACKLOG", class: "Config", default: 500, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.messaging.netty.server_worker_threads", field: "STORM_MESSAGING_NETTY_SERVER_WORKER_THREADS", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "storm.messaging.netty.transfer.batch.size", field: "STORM_NETTY_MESSAGE_BATCH_SIZE", class: "Config", default: 262144, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.messaging.netty.min_wait_ms", field: "STORM_MESSAGING_NETTY_MIN_SLEEP_MS", class: "Config", default: 100, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "storm.messaging.netty.max_wait_ms", field: "STORM_MESSAGING_NETTY_MAX_SLEEP_MS", class: "Config", default: 1000, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "storm.messaging.netty.client_worker_threads", field: "STORM_MESSAGING_NETTY_CLIENT_WORKER_THREADS", class: "Config", default: 1, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.messaging.netty.tls.enable", field: "STORM_MESSAGING_NETTY_TLS_ENABLE", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.messaging.netty.tls.require.open.ssl", field: "STORM_MESSAGING_NETTY_TLS_REQUIRE_OPEN_SSL", class: "Config", checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.messaging.netty.tls.ciphers", field: "STORM_MESSAGING_NETTY_TLS_CIPHERS", class: "Config", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "storm.messaging.netty.tls.truststore.path", field: "STORM_MESSAGING_NETTY_TLS_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.truststore.password", field: "STORM_MESSAGING_NETTY_TLS_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.keystore.path", field: "STORM_MESSAGING_NETTY_TLS_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.keystore.password", field: "STORM_MESSAGING_NETTY_TLS_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.client.truststore.path", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_TRUSTSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.client.truststore.password", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_TRUSTSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.client.keystore.path", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_KEYSTORE_PATH", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.client.keystore.password", field: "STORM_MESSAGING_NETTY_TLS_CLIENT_KEYSTORE_PASSWORD", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.tls.ssl.protocols", field: "STORM_MESSAGING_NETTY_TLS_SSL_PROTOCOLS", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.flush_timeout_ms", field: "STORM_MESSAGING_NETTY_FLUSH_TIMEOUT_MS", class: "Config", default: 600000, checks: [{"is": "IsLong"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "supervisor.run.worker.as.user", field: "SUPERVISOR_RUN_WORKER_AS_USER", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "supervisor.worker.heartbeats.max.timeout.secs", field: "SUPERVISOR_WORKER_HEARTBEATS_MAX_TIMEOUT_SECS", class: "Config", default: 600, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.disable.symlinks", field: "DISABLE_SYMLINKS", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.principal.tolocal", field: "STORM_PRINCIPAL_TO_LOCAL_PLUGIN", class: "Config", default: "org.apache.storm.security.auth.DefaultPrincipalToLocal", checks: [{"is": "IsString"}]}
+  - {key: "storm.group.mapping.service", field: "STORM_GROUP_MAPPING_SERVICE_PROVIDER_PLUGIN", class: "Config", default: "org.apache.storm.security.auth.ShellBasedGroupsMapping", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.credential.renewers.classes", field: "NIMBUS_CREDENTIAL_RENEWERS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.autocredential.plugins.classes", field: "NIMBUS_AUTO_CRED_PLUGINS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.supervisor.users", field: "NIMBUS_SUPERVISOR_USERS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.daemon.users", field: "NIMBUS_DAEMON_USERS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.admins", field: "NIMBUS_ADMINS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "nimbus.admins.groups", field: "NIMBUS_ADMINS_GROUPS", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "storm.blobstore.acl.validation.enabled", field: "STORM_BLOBSTORE_ACL_VALIDATION_ENABLED", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.blobstore.inputstream.buffer.size.bytes", field: "STORM_BLOBSTORE_INPUTSTREAM_BUFFER_SIZE_BYTES", class: "Config", default: 65536, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "storm.blobstore.dependency.jar.upload.chunk.size.bytes", field: "STORM_BLOBSTORE_DEPENDENCY_JAR_UPLOAD_CHUNK_SIZE_BYTES", class: "Config", default: 1048576, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "storm.topology.submission.notifier.plugin.class", field: "STORM_TOPOLOGY_SUBMISSION_NOTIFIER_PLUGIN", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.impersonation.acl", field: "NIMBUS_IMPERSONATION_ACL", class: "Config", checks: [{"is": "IsMapEntryCustom", "keyValidatorClasses": ["org.apache.storm.validation.ConfigValidation$StringValidator"], "valueValidatorClasses": ["org.apache.storm.validation.ConfigValidation$ImpersonationAclUserEntryValidator"]}]}
+  - {key: "nimbus.scheduler.strategy.class.whitelist", field: "NIMBUS_SCHEDULER_STRATEGY_CLASS_WHITELIST", class: "Config", checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "supervisor.worker.launcher", field: "SUPERVISOR_WORKER_LAUNCHER", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.worker.version.classpath.map", field: "SUPERVISOR_WORKER_VERSION_CLASSPATH_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "supervisor.worker.version.main.map", field: "SUPERVISOR_WORKER_VERSION_MAIN_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "supervisor.worker.version.logwriter.map", field: "SUPERVISOR_WORKER_VERSION_LOGWRITER_MAP", class: "Config", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "supervisor.worker.default.version", field: "SUPERVISOR_WORKER_DEFAULT_VERSION", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.local.dir", field: "STORM_LOCAL_DIR", class: "Config", default: "storm-local", checks: [{"is": "IsString"}]}
+  - {key: "storm.workers.artifacts.dir", field: "STORM_WORKERS_ARTIFACTS_DIR", class: "Config", default: "workers-artifacts", checks: [{"is": "IsString"}]}
+  - {key: "storm.zookeeper.connection.timeout", field: "STORM_ZOOKEEPER_CONNECTION_TIMEOUT", class: "Config", default: 15000, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.zookeeper.session.timeout", field: "STORM_ZOOKEEPER_SESSION_TIMEOUT", class: "Config", default: 20000, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.zookeeper.retry.interval", field: "STORM_ZOOKEEPER_RETRY_INTERVAL", class: "Config", default: 1000, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.zookeeper.retry.intervalceiling.millis", field: "STORM_ZOOKEEPER_RETRY_INTERVAL_CEILING", class: "Config", default: 30000, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.zookeeper.retry.times", field: "STORM_ZOOKEEPER_RETRY_TIMES", class: "Config", default: 5, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.cluster.state.store", field: "STORM_CLUSTER_STATE_STORE", class: "Config", default: "org.apache.storm.cluster.ZKStateStorageFactory", checks: [{"is": "IsString"}]}
+  - {key: "worker.heartbeat.frequency.secs", field: "WORKER_HEARTBEAT_FREQUENCY_SECS", class: "Config", default: 1, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "executor.metrics.frequency.secs", field: "EXECUTOR_METRICS_FREQUENCY_SECS", class: "Config", default: 60, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "task.heartbeat.frequency.secs", field: "TASK_HEARTBEAT_FREQUENCY_SECS", class: "Config", default: 3, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "task.refresh.poll.secs", field: "TASK_REFRESH_POLL_SECS", class: "Config", default: 10, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "drpc.authorizer.acl", field: "DRPC_AUTHORIZER_ACL", class: "Config", checks: [{"is": "IsType", "type": "java.util.Map"}]}
+  - {key: "drpc.authorizer.acl.filename", field: "DRPC_AUTHORIZER_ACL_FILENAME", class: "Config", default: "drpc-auth-acl.yaml", checks: [{"is": "IsString"}]}
+  - {key: "drpc.authorizer.acl.strict", field: "DRPC_AUTHORIZER_ACL_STRICT", class: "Config", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.cgroup.hierarchy.dir", field: "STORM_CGROUP_HIERARCHY_DIR", class: "Config", default: "/cgroup/storm_resources", checks: [{"is": "IsString"}]}
+  - {key: "num.stat.buckets", field: "NUM_STAT_BUCKETS", class: "Config", default: 20, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "worker.blob.update.poll.interval.secs", field: "WORKER_BLOB_UPDATE_POLL_INTERVAL_SECS", class: "Config", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.daemon.metrics.reporter.plugin.locale", field: "STORM_DAEMON_METRICS_REPORTER_PLUGIN_LOCALE", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.daemon.metrics.reporter.plugin.rate.unit", field: "STORM_DAEMON_METRICS_REPORTER_PLUGIN_RATE_UNIT", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.daemon.metrics.reporter.plugin.duration.unit", field: "STORM_DAEMON_METRICS_REPORTER_PLUGIN_DURATION_UNIT", class: "Config", checks: [{"is": "IsString"}]}
+  - {key: "storm.messaging.netty.flush.check.interval.ms", field: "STORM_NETTY_FLUSH_CHECK_INTERVAL_MS", class: "DaemonConfig", checks: [{"is": "IsInteger"}]}
+  - {key: "storm.daemon.metrics.reporter.plugins", field: "STORM_DAEMON_METRICS_REPORTER_PLUGINS", class: "DaemonConfig", default: ["org.apache.storm.daemon.metrics.reporters.JmxPreparableReporter"], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "storm.daemon.metrics.reporter.plugin.domain", field: "STORM_DAEMON_METRICS_REPORTER_PLUGIN_DOMAIN", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "storm.daemon.metrics.reporter.interval.secs", field: "STORM_DAEMON_METRICS_REPORTER_INTERVAL_SECS", class: "DaemonConfig", default: 10, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.daemon.metrics.reporter.csv.log.dir", field: "STORM_DAEMON_METRICS_REPORTER_CSV_LOG_DIR", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "storm.log4j2.conf.dir", field: "STORM_LOG4J2_CONF_DIR", class: "DaemonConfig", default: "log4j2", checks: [{"is": "IsString"}]}
+  - {key: "storm.scheduler", field: "STORM_SCHEDULER", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "scheduling.timeout.seconds.per.topology", field: "SCHEDULING_TIMEOUT_SECONDS_PER_TOPOLOGY", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "blacklist.scheduler.tolerance.time.secs", field: "BLACKLIST_SCHEDULER_TOLERANCE_TIME", class: "DaemonConfig", default: 300, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "blacklist.scheduler.tolerance.count", field: "BLACKLIST_SCHEDULER_TOLERANCE_COUNT", class: "DaemonConfig", default: 3, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "blacklist.scheduler.resume.time.secs", field: "BLACKLIST_SCHEDULER_RESUME_TIME", class: "DaemonConfig", default: 1800, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "blacklist.scheduler.enable.send.assignment.failures", field: "BLACKLIST_SCHEDULER_ENABLE_SEND_ASSIGNMENT_FAILURES", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "blacklist.scheduler.reporter", field: "BLACKLIST_SCHEDULER_REPORTER", class: "DaemonConfig", default: "org.apache.storm.scheduler.blacklist.reporters.LogReporter", checks: [{"is": "NotNull"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.scheduler.blacklist.reporters.IReporter"}]}
+  - {key: "blacklist.scheduler.strategy", field: "BLACKLIST_SCHEDULER_STRATEGY", class: "DaemonConfig", default: "org.apache.storm.scheduler.blacklist.strategies.DefaultBlacklistStrategy", checks: [{"is": "NotNull"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.scheduler.blacklist.strategies.IBlacklistStrategy"}]}
+  - {key: "blacklist.scheduler.assume.supervisor.bad.based.on.bad.slot", field: "BLACKLIST_SCHEDULER_ASSUME_SUPERVISOR_BAD_BASED_ON_BAD_SLOT", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "scheduler.display.resource", field: "SCHEDULER_DISPLAY_RESOURCE", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.health.check.dir", field: "STORM_HEALTH_CHECK_DIR", class: "DaemonConfig", default: "healthchecks", checks: [{"is": "IsString"}]}
+  - {key: "storm.health.check.timeout.ms", field: "STORM_HEALTH_CHECK_TIMEOUT_MS", class: "DaemonConfig", default: 5000, checks: [{"is": "IsNumber"}]}
+  - {key: "storm.health.check.fail.on.timeouts", field: "STORM_HEALTH_CHECK_FAIL_ON_TIMEOUTS", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "nimbus.daemon.user", field: "NIMBUS_DAEMON_USER", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.childopts", field: "NIMBUS_CHILDOPTS", class: "DaemonConfig", default: "-Xmx1024m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "nimbus.task.timeout.secs", field: "NIMBUS_TASK_TIMEOUT_SECS", class: "DaemonConfig", default: 30, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.monitor.freq.secs", field: "NIMBUS_MONITOR_FREQ_SECS", class: "DaemonConfig", default: 10, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.cleanup.inbox.freq.secs", field: "NIMBUS_CLEANUP_INBOX_FREQ_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.inbox.jar.expiration.secs", field: "NIMBUS_INBOX_JAR_EXPIRATION_SECS", class: "DaemonConfig", default: 3600, checks: [{"is": "IsInteger"}]}
+  - {key: "nimbus.supervisor.timeout.secs", field: "NIMBUS_SUPERVISOR_TIMEOUT_SECS", class: "DaemonConfig", default: 60, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.task.launch.secs", field: "NIMBUS_TASK_LAUNCH_SECS", class: "DaemonConfig", default: 120, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.file.copy.expiration.secs", field: "NIMBUS_FILE_COPY_EXPIRATION_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsInteger"}]}
+  - {key: "nimbus.topology.validator", field: "NIMBUS_TOPOLOGY_VALIDATOR", class: "DaemonConfig", default: "org.apache.storm.nimbus.DefaultTopologyValidator", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.authorizer", field: "NIMBUS_AUTHORIZER", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.authorizer", field: "SUPERVISOR_AUTHORIZER", class: "DaemonConfig", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.security.auth.IAuthorizer"}, {"is": "IsString"}]}
+  - {key: "nimbus.impersonation.authorizer", field: "NIMBUS_IMPERSONATION_AUTHORIZER", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.credential.renewers.freq.secs", field: "NIMBUS_CREDENTIAL_RENEW_FREQ_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.topology.action.notifier.plugin.class", field: "NIMBUS_TOPOLOGY_ACTION_NOTIFIER_PLUGIN", class: "DaemonConfig", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.nimbus.ITopologyActionNotifierPlugin"}]}
+  - {key: "nimbus.assignments.service.threads", field: "NIMBUS_ASSIGNMENTS_SERVICE_THREADS", class: "DaemonConfig", default: 10, checks: [{"is": "IsInteger"}]}
+  - {key: "nimbus.assignments.service.thread.queue.size", field: "NIMBUS_ASSIGNMENTS_SERVICE_THREAD_QUEUE_SIZE", class: "DaemonConfig", default: 100, checks: [{"is": "IsInteger"}]}
+  - {key: "nimbus.worker.heartbeats.recovery.strategy.class", field: "NIMBUS_WORKER_HEARTBEATS_RECOVERY_STRATEGY_CLASS", class: "DaemonConfig", default: "org.apache.storm.nimbus.TimeOutWorkerHeartbeatsRecoveryStrategy", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.topology.blobstore.deletion.delay.ms", field: "NIMBUS_TOPOLOGY_BLOBSTORE_DELETION_DELAY_MS", class: "DaemonConfig", default: 300000, checks: [{"is": "IsInteger"}]}
+  - {key: "ui.host", field: "UI_HOST", class: "DaemonConfig", default: "0.0.0.0", checks: [{"is": "IsString"}]}
+  - {key: "ui.port", field: "UI_PORT", class: "DaemonConfig", default: 8080, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "ui.title", field: "UI_TITLE", class: "DaemonConfig", default: "Storm UI", checks: [{"is": "IsString"}]}
+  - {key: "ui.disable.http.binding", field: "UI_DISABLE_HTTP_BINDING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "ui.disable.spout.lag.monitoring", field: "UI_DISABLE_SPOUT_LAG_MONITORING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "logviewer.disable.http.binding", field: "LOGVIEWER_DISABLE_HTTP_BINDING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "drpc.disable.http.binding", field: "DRPC_DISABLE_HTTP_BINDING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "ui.project.bugtracker.url", field: "UI_PROJECT_BUGTRACKER_URL", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "ui.central.logging.url", field: "UI_CENTRAL_LOGGING_URL", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "ui.pagination", field: "UI_PAGINATION", class: "DaemonConfig", default: 20, checks: [{"is": "IsInteger"}]}
+  - {key: "logviewer.port", field: "LOGVIEWER_PORT", class: "DaemonConfig", default: 8000, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "logviewer.childopts", field: "LOGVIEWER_CHILDOPTS", class: "DaemonConfig", default: "-Xmx128m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "logviewer.cleanup.interval.secs", field: "LOGVIEWER_CLEANUP_INTERVAL_SECS", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "logviewer.cleanup.age.mins", field: "LOGVIEWER_CLEANUP_AGE_MINS", class: "DaemonConfig", default: 10080, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "logviewer.max.sum.worker.logs.size.mb", field: "LOGVIEWER_MAX_SUM_WORKER_LOGS_SIZE_MB", class: "DaemonConfig", default: 4096, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "logviewer.max.per.worker.logs.size.mb", field: "LOGVIEWER_MAX_PER_WORKER_LOGS_SIZE_MB", class: "DaemonConfig", default: 2048, checks: [{"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "logviewer.https.port", field: "LOGVIEWER_HTTPS_PORT", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "logviewer.https.keystore.path", field: "LOGVIEWER_HTTPS_KEYSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "logviewer.https.keystore.password", field: "LOGVIEWER_HTTPS_KEYSTORE_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "logviewer.https.keystore.type", field: "LOGVIEWER_HTTPS_KEYSTORE_TYPE", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "logviewer.https.key.password", field: "LOGVIEWER_HTTPS_KEY_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "logviewer.https.truststore.path", field: "LOGVIEWER_HTTPS_TRUSTSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "logviewer.https.truststore.password", field: "LOGVIEWER_HTTPS_TRUSTSTORE_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "logviewer.https.truststore.type", field: "LOGVIEWER_HTTPS_TRUSTSTORE_TYPE", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "logviewer.https.want.client.auth", field: "LOGVIEWER_HTTPS_WANT_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "logviewer.https.need.client.auth", field: "LOGVIEWER_HTTPS_NEED_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "logviewer.https.enable.ssl.reload", field: "LOGVIEWER_HTTPS_ENABLE_SSL_RELOAD", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "logs.users", field: "LOGS_USERS", class: "DaemonConfig", default: null, checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "logs.groups", field: "LOGS_GROUPS", class: "DaemonConfig", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "logviewer.appender.name", field: "LOGVIEWER_APPENDER_NAME", class: "DaemonConfig", default: "A1", checks: [{"is": "IsString"}]}
+  - {key: "logviewer.filter", field: "LOGVIEWER_FILTER", class: "DaemonConfig", default: null, checks: [{"is": "IsString"}]}
+  - {key: "logviewer.filter.params", field: "LOGVIEWER_FILTER_PARAMS", class: "DaemonConfig", default: null, checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "ui.childopts", field: "UI_CHILDOPTS", class: "DaemonConfig", default: "-Xmx768m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "ui.filter", field: "UI_FILTER", class: "DaemonConfig", default: null, checks: [{"is": "IsString"}]}
+  - {key: "ui.filter.params", field: "UI_FILTER_PARAMS", class: "DaemonConfig", default: null, checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "ui.header.buffer.bytes", field: "UI_HEADER_BUFFER_BYTES", class: "DaemonConfig", default: 4096, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "ui.https.port", field: "UI_HTTPS_PORT", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "ui.https.keystore.path", field: "UI_HTTPS_KEYSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "ui.https.keystore.password", field: "UI_HTTPS_KEYSTORE_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "ui.https.keystore.type", field: "UI_HTTPS_KEYSTORE_TYPE", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "ui.https.key.password", field: "UI_HTTPS_KEY_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "ui.https.truststore.path", field: "UI_HTTPS_TRUSTSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "ui.https.truststore.password", field: "UI_HTTPS_TRUSTSTORE_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "ui.https.truststore.type", field: "UI_HTTPS_TRUSTSTORE_TYPE", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "ui.https.want.client.auth", field: "UI_HTTPS_WANT_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "ui.https.need.client.auth", field: "UI_HTTPS_NEED_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "ui.https.enable.ssl.reload", field: "UI_HTTPS_ENABLE_SSL_RELOAD", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "pacemaker.max.threads", field: "PACEMAKER_MAX_THREADS", class: "DaemonConfig", default: 50, checks: [{"is": "IsNumber"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "pacemaker.childopts", field: "PACEMAKER_CHILDOPTS", class: "DaemonConfig", default: "-Xmx1024m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "drpc.http.port", field: "DRPC_HTTP_PORT", class: "DaemonConfig", default: 3774, checks: [{"is": "IsInteger"}]}
+  - {key: "drpc.https.port", field: "DRPC_HTTPS_PORT", class: "DaemonConfig", default: -1, checks: [{"is": "IsInteger"}]}
+  - {key: "drpc.https.keystore.path", field: "DRPC_HTTPS_KEYSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "drpc.https.keystore.password", field: "DRPC_HTTPS_KEYSTORE_PASSWORD", class: "DaemonConfig", default: "", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "drpc.https.keystore.type", field: "DRPC_HTTPS_KEYSTORE_TYPE", class: "DaemonConfig", default: "JKS", checks: [{"is": "IsString"}]}
+  - {key: "drpc.https.key.password", field: "DRPC_HTTPS_KEY_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "drpc.https.truststore.path", field: "DRPC_HTTPS_TRUSTSTORE_PATH", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "drpc.https.truststore.password", field: "DRPC_HTTPS_TRUSTSTORE_PASSWORD", class: "DaemonConfig", checks: [{"is": "IsString"}, {"is": "Password"}]}
+  - {key: "drpc.https.truststore.type", field: "DRPC_HTTPS_TRUSTSTORE_TYPE", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "drpc.https.want.client.auth", field: "DRPC_HTTPS_WANT_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "drpc.https.need.client.auth", field: "DRPC_HTTPS_NEED_CLIENT_AUTH", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "drpc.https.enable.ssl.reload", field: "DRPC_HTTPS_ENABLE_SSL_RELOAD", class: "DaemonConfig", checks: [{"is": "IsBoolean"}]}
+  - {key: "drpc.authorizer", field: "DRPC_AUTHORIZER", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "drpc.request.timeout.secs", field: "DRPC_REQUEST_TIMEOUT_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "drpc.childopts", field: "DRPC_CHILDOPTS", class: "DaemonConfig", default: "-Xmx768m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "supervisor.scheduler.meta", field: "SUPERVISOR_SCHEDULER_META", class: "DaemonConfig", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "supervisor.slots.ports", field: "SUPERVISOR_SLOTS_PORTS", class: "DaemonConfig", default: [6700, 6701, 6702, 6703], checks: [{"is": "IsNoDuplicateInList"}, {"is": "NotNull"}, {"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$IntegerValidator", "org.apache.storm.validation.ConfigValidation$PositiveNumberValidator"]}]}
+  - {key: "supervisor.blobstore.class", field: "SUPERVISOR_BLOBSTORE", class: "DaemonConfig", default: "org.apache.storm.blobstore.NimbusBlobStore", checks: [{"is": "IsString"}]}
+  - {key: "supervisor.localizer.cache.target.size.mb", field: "SUPERVISOR_LOCALIZER_CACHE_TARGET_SIZE_MB", class: "DaemonConfig", default: 10240, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "supervisor.localizer.cleanup.interval.ms", field: "SUPERVISOR_LOCALIZER_CACHE_CLEANUP_INTERVAL_MS", class: "DaemonConfig", default: 30000, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "supervisor.localizer.update.blob.interval.secs", field: "SUPERVISOR_LOCALIZER_UPDATE_BLOB_INTERVAL_SECS", class: "DaemonConfig", default: 30, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "supervisor.blobstore.download.thread.count", field: "SUPERVISOR_BLOBSTORE_DOWNLOAD_THREAD_COUNT", class: "DaemonConfig", default: 5, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "supervisor.blobstore.download.max_retries", field: "SUPERVISOR_BLOBSTORE_DOWNLOAD_MAX_RETRIES", class: "DaemonConfig", default: 3, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "supervisor.numa.meta", field: "SUPERVISOR_NUMA_META", class: "DaemonConfig", checks: [{"is": "IsMapEntryCustom", "keyValidatorClasses": ["org.apache.storm.validation.ConfigValidation$StringValidator"], "valueValidatorClasses": ["org.apache.storm.utils.DaemonConfigValidation$NumaEntryValidator"]}]}
+  - {key: "nimbus.blobstore.class", field: "NIMBUS_BLOBSTORE", class: "DaemonConfig", default: "org.apache.storm.blobstore.LocalFsBlobStore", checks: [{"is": "IsString"}]}
+  - {key: "nimbus.blobstore.expiration.secs", field: "NIMBUS_BLOBSTORE_EXPIRATION_SECS", class: "DaemonConfig", default: 600, checks: [{"is": "IsPositiveNumber", "includeZero": false}, {"is": "IsInteger"}]}
+  - {key: "nimbus.slots.perTopology", field: "NIMBUS_SLOTS_PER_TOPOLOGY", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "drpc.http.filter", field: "DRPC_HTTP_FILTER", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "drpc.http.filter.params", field: "DRPC_HTTP_FILTER_PARAMS", class: "DaemonConfig", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.String"}]}
+  - {key: "nimbus.executors.perTopology", field: "NIMBUS_EXECUTORS_PER_TOPOLOGY", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "supervisor.childopts", field: "SUPERVISOR_CHILDOPTS", class: "DaemonConfig", default: "-Xmx256m", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "supervisor.worker.start.timeout.secs", field: "SUPERVISOR_WORKER_START_TIMEOUT_SECS", class: "DaemonConfig", default: 120, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}, {"is": "NotNull"}]}
+  - {key: "supervisor.enable", field: "SUPERVISOR_ENABLE", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "supervisor.heartbeat.frequency.secs", field: "SUPERVISOR_HEARTBEAT_FREQUENCY_SECS", class: "DaemonConfig", default: 5, checks: [{"is": "IsInteger"}]}
+  - {key: "supervisor.monitor.frequency.secs", field: "SUPERVISOR_MONITOR_FREQUENCY_SECS", class: "DaemonConfig", default: 3, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "worker.profiler.childopts", field: "WORKER_PROFILER_CHILDOPTS", class: "DaemonConfig", default: "-XX:+UnlockCommercialFeatures -XX:+FlightRecorder", checks: [{"is": "IsStringOrStringList"}]}
+  - {key: "worker.profiler.enabled", field: "WORKER_PROFILER_ENABLED", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "worker.profiler.command", field: "WORKER_PROFILER_COMMAND", class: "DaemonConfig", default: "flight.bash", checks: [{"is": "IsString"}]}
+  - {key: "storm.cluster.metrics.consumer.register", field: "STORM_CLUSTER_METRICS_CONSUMER_REGISTER", class: "DaemonConfig", checks: [{"is": "IsListEntryCustom", "entryValidatorClasses": ["org.apache.storm.validation.ConfigValidation$ClusterMetricRegistryValidator"]}]}
+  - {key: "storm.cluster.metrics.consumer.publish.interval.secs", field: "STORM_CLUSTER_METRICS_CONSUMER_PUBLISH_INTERVAL_SECS", class: "DaemonConfig", default: 60, checks: [{"is": "NotNull"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "storm.topology.classpath.beginning.enabled", field: "STORM_TOPOLOGY_CLASSPATH_BEGINNING_ENABLED", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "java.library.path", field: "JAVA_LIBRARY_PATH", class: "DaemonConfig", default: "/usr/local/lib:/opt/local/lib:/usr/lib:/usr/lib64", checks: [{"is": "IsString"}]}
+  - {key: "dev.zookeeper.path", field: "DEV_ZOOKEEPER_PATH", class: "DaemonConfig", default: "/tmp/dev-storm-zookeeper", checks: [{"is": "IsString"}]}
+  - {key: "isolation.scheduler.machines", field: "ISOLATION_SCHEDULER_MACHINES", class: "DaemonConfig", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.Number"}]}
+  - {key: "scheduler.config.cache.expiration.secs", field: "SCHEDULER_CONFIG_CACHE_EXPIRATION_SECS", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": true}]}
+  - {key: "scheduler.config.loader.uri", field: "SCHEDULER_CONFIG_LOADER_URI", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "scheduler.config.loader.polltime.secs", field: "SCHEDULER_CONFIG_LOADER_POLLTIME_SECS", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "scheduler.config.loader.timeout.secs", field: "SCHEDULER_CONFIG_LOADER_TIMEOUT_SECS", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "scheduler.config.loader.artifactory.base.directory", field: "SCHEDULER_CONFIG_LOADER_ARTIFACTORY_BASE_DIRECTORY", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "multitenant.scheduler.user.pools", field: "MULTITENANT_SCHEDULER_USER_POOLS", class: "DaemonConfig", checks: [{"is": "IsMapEntryType", "keyType": "java.lang.String", "valueType": "java.lang.Number"}]}
+  - {key: "resource.aware.scheduler.user.pools", field: "RESOURCE_AWARE_SCHEDULER_USER_POOLS", class: "DaemonConfig", checks: [{"is": "IsMapEntryCustom", "keyValidatorClasses": ["org.apache.storm.validation.ConfigValidation$StringValidator"], "valueValidatorClasses": ["org.apache.storm.validation.ConfigValidation$UserResourcePoolEntryValidator"]}]}
+  - {key: "resource.aware.scheduler.priority.strategy", field: "RESOURCE_AWARE_SCHEDULER_PRIORITY_STRATEGY", class: "DaemonConfig", default: "org.apache.storm.scheduler.resource.strategies.priority.DefaultSchedulingPriorityStrategy", checks: [{"is": "NotNull"}, {"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.scheduler.resource.strategies.priority.ISchedulingPriorityStrategy"}]}
+  - {key: "resource.aware.scheduler.max.topology.scheduling.attempts", field: "RESOURCE_AWARE_SCHEDULER_MAX_TOPOLOGY_SCHEDULING_ATTEMPTS", class: "DaemonConfig", checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "resource.aware.scheduler.constraint.max.state.search", field: "RESOURCE_AWARE_SCHEDULER_MAX_STATE_SEARCH", class: "DaemonConfig", default: 100000, checks: [{"is": "IsInteger"}, {"is": "IsPositiveNumber", "includeZero": false}]}
+  - {key: "nimbus.code.sync.freq.secs", field: "NIMBUS_CODE_SYNC_FREQ_SECS", class: "DaemonConfig", default: 120, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.resource.isolation.plugin", field: "STORM_RESOURCE_ISOLATION_PLUGIN", class: "DaemonConfig", default: "org.apache.storm.container.cgroup.CgroupManager", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.container.ResourceIsolationInterface"}]}
+  - {key: "storm.cgroup.resources", field: "STORM_CGROUP_RESOURCES", class: "DaemonConfig", default: ["cpu", "memory"], checks: [{"is": "IsStringList", "type": "java.lang.String"}]}
+  - {key: "storm.cgroup.hierarchy.name", field: "STORM_CGROUP_HIERARCHY_NAME", class: "DaemonConfig", default: "storm", checks: [{"is": "IsString"}]}
+  - {key: "storm.resource.isolation.plugin.enable", field: "STORM_RESOURCE_ISOLATION_PLUGIN_ENABLE", class: "DaemonConfig", default: false, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.metricstore.class", field: "STORM_METRIC_STORE_CLASS", class: "DaemonConfig", default: "org.apache.storm.metricstore.rocksdb.RocksDbStore", checks: [{"is": "NotNull"}, {"is": "IsString"}]}
+  - {key: "storm.metricprocessor.class", field: "STORM_METRIC_PROCESSOR_CLASS", class: "DaemonConfig", default: "org.apache.storm.metricstore.NimbusMetricProcessor", checks: [{"is": "NotNull"}, {"is": "IsString"}]}
+  - {key: "storm.metricstore.rocksdb.location", field: "STORM_ROCKSDB_LOCATION", class: "DaemonConfig", default: "storm_rocks", checks: [{"is": "IsString"}]}
+  - {key: "storm.metricstore.rocksdb.create_if_missing", field: "STORM_ROCKSDB_CREATE_IF_MISSING", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.metricstore.rocksdb.metadata_string_cache_capacity", field: "STORM_ROCKSDB_METADATA_STRING_CACHE_CAPACITY", class: "DaemonConfig", default: 4000, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.metricstore.rocksdb.retention_hours", field: "STORM_ROCKSDB_METRIC_RETENTION_HOURS", class: "DaemonConfig", default: 240, checks: [{"is": "IsInteger"}]}
+  - {key: "storm.metricstore.rocksdb.deletion_period_hours", field: "STORM_ROCKSDB_METRIC_DELETION_PERIOD_HOURS", class: "DaemonConfig", checks: [{"is": "IsInteger"}]}
+  - {key: "storm.nimbus.zookeeper.acls.check", field: "STORM_NIMBUS_ZOOKEEPER_ACLS_CHECK", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "storm.nimbus.zookeeper.acls.fixup", field: "STORM_NIMBUS_ZOOKEEPER_ACLS_FIXUP", class: "DaemonConfig", default: true, checks: [{"is": "IsBoolean"}]}
+  - {key: "topology.scheduler.strategy", field: "VALIDATE_TOPOLOGY_SCHEDULER_STRATEGY", class: "DaemonConfig", default: "org.apache.storm.scheduler.resource.strategies.scheduling.DefaultResourceAwareStrategy", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.scheduler.resource.strategies.scheduling.IStrategy"}]}
+  - {key: "ui.http.creds.plugin", field: "UI_HTTP_CREDS_PLUGIN", class: "DaemonConfig", default: "org.apache.storm.security.auth.DefaultHttpCredentialsPlugin", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.security.auth.IHttpCredentialsPlugin"}]}
+  - {key: "drpc.http.creds.plugin", field: "DRPC_HTTP_CREDS_PLUGIN", class: "DaemonConfig", default: "org.apache.storm.security.auth.DefaultHttpCredentialsPlugin", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.security.auth.IHttpCredentialsPlugin"}]}
+  - {key: "storm.oci.image.tag.to.manifest.plugin", field: "STORM_OCI_IMAGE_TAG_TO_MANIFEST_PLUGIN", class: "DaemonConfig", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.container.oci.OciImageTagToManifestPluginInterface"}]}
+  - {key: "storm.oci.manifest.to.resources.plugin", field: "STORM_OCI_MANIFEST_TO_RESOURCES_PLUGIN", class: "DaemonConfig", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.container.oci.OciManifestToResourcesPluginInterface"}]}
+  - {key: "storm.oci.resources.localizer", field: "STORM_OCI_RESOURCES_LOCALIZER", class: "DaemonConfig", checks: [{"is": "IsImplementationOfClass", "implementsClass": "org.apache.storm.container.oci.OciResourcesLocalizerInterface"}]}
+  - {key: "storm.oci.resources.local.dir", field: "STORM_OCI_RESOURCES_LOCAL_DIR", class: "DaemonConfig", checks: [{"is": "IsString"}]}
+  - {key: "storm.oci.layer.mounts.to.keep", field: "STORM_OCI_LAYER_MOUNTS_TO_KEEP", class: "DaemonConfig", checks: [{"is": "IsInteger"}]}
+  - {key: "pacemaker.base.threads", default: 10}
+  - {key: "pacemaker.kerberos.users", default: []}
+  - {key: "pacemaker.thread.timeout", default: 10}
+  - {key: "storm.auth.simple-white-list.users", default: []}
+  - {key: "storm.cgroup.cgexec.cmd", default: "/bin/cgexec"}
+  - {key: "storm.cgroup.inherit.cpuset.configs", default: false}
+  - {key: "storm.cgroup.memory.enforcement.enable", default: false}
+  - {key: "storm.cgroup.memory.limit.tolerance.margin.mb", default: 0.0}
+  - {key: "storm.codedistributor.class", default: "org.apache.storm.codedistributor.LocalFileSystemCodeDistributor"}
+  - {key: "storm.oci.cgroup.parent", default: "/storm"}
+  - {key: "storm.oci.cgroup.root", default: "/sys/fs/cgroup"}
+  - {key: "storm.oci.nscd.dir", default: "/var/run/nscd"}
+  - {key: "storm.supervisor.cgroup.rootdir", default: "storm"}
+  - {key: "storm.supervisor.hard.memory.limit.multiplier", default: 2.0}
+  - {key: "storm.supervisor.hard.memory.limit.overage.mb", default: 2024}
+  - {key: "storm.supervisor.low.memory.threshold.mb", default: 1024}
+  - {key: "storm.supervisor.medium.memory.grace.period.ms", default: 30000}
+  - {key: "storm.supervisor.medium.memory.threshold.mb", default: 1536}
+  - {key: "storm.supervisor.memory.limit.tolerance.margin.mb", default: 128.0}
+  - {key: "storm.worker.min.cpu.pcore.percent", default: 0.0}
+  - {key: "storm.zookeeper.auth.password", default: null}
+  - {key: "storm.zookeeper.auth.user", default: null}
+  - {key: "supervisor.supervisors", default: []}
+  - {key: "supervisor.supervisors.commands", default: []}
+  - {key: "topology.worker.receiver.thread.count", default: 1}
+  - {key: "ui.actions.enabled", default: true}
+  - {key: "ui.users", default: null}
+# For each type that a value must name an implementation of: the classes of Storm's JARs that Storm accepts.
+classes:
+  org.apache.storm.assignments.ILocalAssignmentsBackend: ["org.apache.storm.assignments.ILocalAssignmentsBackend", "org.apache.storm.assignments.InMemoryAssignmentBackend"]
+  org.apache.storm.container.ResourceIsolationInterface: ["org.apache.storm.container.DefaultResourceIsolationManager", "org.apache.storm.container.ResourceIsolationInterface", "org.apache.storm.container.cgroup.CgroupManager", "org.apache.storm.container.docker.DockerManager", "org.apache.storm.container.oci.OciContainerManager", "org.apache.storm.container.oci.RuncLibContainerManager"]
+  org.apache.storm.container.oci.OciImageTagToManifestPluginInterface: ["org.apache.storm.container.oci.OciImageTagToManifestPluginInterface"]
+  org.apache.storm.container.oci.OciManifestToResourcesPluginInterface: ["org.apache.storm.container.oci.OciManifestToResourcesPluginInterface"]
+  org.apache.storm.container.oci.OciResourcesLocalizerInterface: ["org.apache.storm.container.oci.OciResourcesLocalizerInterface"]
+  org.apache.storm.networktopography.DNSToSwitchMapping: ["org.apache.storm.networktopography.AbstractDNSToSwitchMapping", "org.apache.storm.networktopography.DNSToSwitchMapping", "org.apache.storm.networktopography.DefaultRackDNSToSwitchMapping", "org.apache.storm.testing.AlternateRackDNSToSwitchMapping"]
+  org.apache.storm.nimbus.ITopologyActionNotifierPlugin: ["org.apache.storm.nimbus.ITopologyActionNotifierPlugin"]
+  org.apache.storm.scheduler.blacklist.reporters.IReporter: ["org.apache.storm.scheduler.blacklist.reporters.IReporter", "org.apache.storm.scheduler.blacklist.reporters.LogReporter"]
+  org.apache.storm.scheduler.blacklist.strategies.IBlacklistStrategy: ["org.apache.storm.scheduler.blacklist.strategies.DefaultBlacklistStrategy", "org.apache.storm.scheduler.blacklist.strategies.IBlacklistStrategy", "org.apache.storm.scheduler.blacklist.strategies.RasBlacklistStrategy"]
+  org.apache.storm.scheduler.resource.strategies.priority.ISchedulingPriorityStrategy: ["org.apache.storm.scheduler.resource.strategies.priority.DefaultSchedulingPriorityStrategy", "org.apache.storm.scheduler.resource.strategies.priority.FIFOSchedulingPriorityStrategy", "org.apache.storm.scheduler.resource.strategies.priority.GenericResourceAwareSchedulingPriorityStrategy", "org.apache.storm.scheduler.resource.strategies.priority.ISchedulingPriorityStrategy"]
+  org.apache.storm.scheduler.resource.strategies.scheduling.IStrategy: ["org.apache.storm.scheduler.resource.strategies.scheduling.BaseResourceAwareStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.ConstraintSolverStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.DefaultResourceAwareStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.DefaultResourceAwareStrategyOld", "org.apache.storm.scheduler.resource.strategies.scheduling.GenericResourceAwareStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.GenericResourceAwareStrategyOld", "org.apache.storm.scheduler.resource.strategies.scheduling.IStrategy", "org.apache.storm.scheduler.resource.strategies.scheduling.RoundRobinResourceAwareStrategy"]
+  org.apache.storm.security.auth.IAuthorizer: ["org.apache.storm.security.auth.IAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCAuthorizerBase", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer", "org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer"]
+  org.apache.storm.security.auth.IHttpCredentialsPlugin: ["org.apache.storm.security.auth.DefaultHttpCredentialsPlugin", "org.apache.storm.security.auth.IHttpCredentialsPlugin"]
