@@ -30,6 +30,9 @@ done
 echo called >>"$CALLS"
 if [[ -n $NO_REPOSITORY && -z $repository ]]; then echo "[ERROR] Could not create local repository at /home/u/.m2/repository -> [Help 1]"; exit 1; fi
 if [[ -n $FAIL_FOR ]] && grep -q "$FAIL_FOR" "$pom"; then echo "[ERROR] something else"; exit 1; fi
+if [[ -n $LACKS ]] && grep -q '<scope>import<' "$pom" && ! grep -q '>kryo</artifactId><version>5<' "$pom"; then
+  echo "[ERROR] Could not find artifact $LACKS in central (https://mirror)"; exit 1
+fi
 echo "[INFO] Downloaded from central: https://user:secret@mirror/kryo-5.jar (374 kB at 1 MB/s)"
 while [[ -e $HOLD ]]; do sleep 0.02; done
 mkdir -p "$out"
@@ -102,6 +105,21 @@ func TestInstallShowsProgressAndIsIdempotent(t *testing.T) {
 	install(t, r, Unchanged)
 	if calls() != 2 {
 		t.Errorf("%d calls of Maven, want one for each of two libraries", calls())
+	}
+}
+
+func TestVersionThatTheRepositoryLacksIsNamed(t *testing.T) {
+	r := withMaven(t)
+	var shown strings.Builder
+	r.Progress = PrintProgress(&shown, 0)
+	t.Setenv("LACKS", "org.example:unheard:jar:1")
+	if _, err := Install(t.Context(), r); err == nil || !strings.Contains(err.Error(), "org.example:unheard:jar:1") {
+		t.Errorf("without any version of a library: %v", err)
+	}
+	t.Setenv("LACKS", "com.esotericsoftware:kryo:jar:5.7")
+	install(t, r, Created)
+	if want := "lack com.esotericsoftware:kryo 5.7, which Apache Storm 2.8.3 has; taking 5 instead"; !strings.Contains(shown.String(), want) {
+		t.Errorf("the progress does not say %q:\n%s", want, &shown)
 	}
 }
 
