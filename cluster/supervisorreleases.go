@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file records in a supervisor's entry the Storm releases that it has besides its Storm home.
+// This file records in a supervisor's entry the Storm releases that it has besides its Storm home, and those that it cannot run.
 
 package cluster
 
@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	releasesMeta = "gust.storm.releases"
+	releasesMeta  = "gust.storm.releases"
+	obstaclesMeta = "gust.storm.obstacles"
 	// These are the values of a release.
 	releaseInstalled = "installed"
 	releaseMissing   = "missing"
@@ -44,4 +45,21 @@ func StormReleases(info *storm.SupervisorInfo) (installed map[string]bool) {
 		installed[version] = values.Get(version) != releaseMissing
 	}
 	return installed
+}
+
+// SetStormObstacles notes why a supervisor cannot start the Java workers of some releases, by version. Its Storm home may be among them.
+func SetStormObstacles(info *storm.SupervisorInfo, obstacles map[string]string) {
+	values := url.Values{}
+	for version, why := range obstacles {
+		values.Set(version, why)
+	}
+	if len(values) > 0 {
+		setMeta(info, obstaclesMeta, values.Encode())
+	}
+}
+
+// StormObstacle returns what SetStormObstacles has noted for a version, or "".
+func StormObstacle(info *storm.SupervisorInfo, version string) string {
+	values, _ := url.ParseQuery(info.SchedulerMeta[obstaclesMeta]) // What cannot be read is unknown.
+	return values.Get(version)
 }

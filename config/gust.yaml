@@ -50,6 +50,9 @@ keys:
   - key: gust.update.rollback
     checks: [{is: IsBoolean}]
     doc: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
+  - key: gust.storm.version
+    checks: [{is: IsString}]
+    doc: The release of Storm, such as 3.2.0, among those of gust's packages. On Nimbus it changes the cluster's default. With storm jar or gust submit, it applies to that topology. See docs/start/storm-home.md.
   - key: gust.update.client
     checks: [{is: IsString}]
     doc: The mark by which storm jar recognizes the updates that its main class has submitted. Do not set it.

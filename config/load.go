@@ -22,6 +22,8 @@ type Options struct {
 	Files     []string // further YAML files, each over the one before and over storm.yaml; each must exist
 	Overrides Conf     // from the command line: over all else
 
+	// Libraries is the directory whose storm-client JAR has the defaults, if that is not the Storm home.
+	Libraries string
 	// IgnoreHomeConf keeps conf inside the Storm home from being the default of ConfDir.
 	IgnoreHomeConf bool
 
@@ -67,7 +69,7 @@ func Load(o Options) (Conf, Sources, error) {
 	if src.ConfDir == "" && src.StormHome != "" && !o.IgnoreHomeConf {
 		src.ConfDir = filepath.Join(src.StormHome, "conf")
 	}
-	conf, err := loadDefaults(&src)
+	conf, err := loadDefaults(&src, cmp.Or(o.Libraries, src.StormHome))
 	if err != nil {
 		return nil, src, err
 	}
@@ -104,14 +106,14 @@ func overlay(base, over Conf, name string, src *Sources) Conf {
 }
 
 // loadDefaults reads the defaults of the Storm home, or takes the built-in ones where there is none.
-func loadDefaults(src *Sources) (Conf, error) {
+func loadDefaults(src *Sources, libraries string) (Conf, error) {
 	src.Defaults, src.StormVersion = builtin, TableVersion
 	conf, err := Builtin()
 	if err != nil {
 		return nil, fmt.Errorf("built-in defaults: %w", err)
 	}
 	if src.StormHome != "" {
-		jar, err := ClientJar(src.StormHome)
+		jar, err := ClientJar(libraries)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			src.Warnings = append(src.Warnings, fmt.Sprintf("%s holds no storm-client JAR; built-in defaults of Storm %s are used", src.StormHome, TableVersion))
@@ -128,7 +130,7 @@ func loadDefaults(src *Sources) (Conf, error) {
 			}
 			conf = Merge(ours, storms)
 			src.Defaults, src.StormVersion = jar, version
-			src.Warnings = append(src.Warnings, checkRelease(src.StormHome, jar, version)...)
+			src.Warnings = append(src.Warnings, checkRelease(libraries, jar, version)...)
 		}
 	}
 	for k := range conf {

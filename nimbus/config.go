@@ -18,7 +18,9 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/control/workertoken"
 	"github.com/gust-stream/gust/internal/runtimes/pluginhost"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/nimbus/internal/defaultstorm"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/rates"
@@ -51,6 +53,8 @@ type Config struct {
 	CertificateUser *regexp.Regexp
 	// Version is the Storm release that this Nimbus reports.
 	Version string
+	// Releases are the versions in its Storm home, from the newest down. There are none if it has no home.
+	Releases []string
 	// GustVersion is the version of this program.
 	GustVersion string
 	// AwaitSessions makes a standby wait until the ZooKeeper session of a leader on a lost machine has expired. It is for an operator who
@@ -140,6 +144,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		tokens:          servers.tokens,
 		tokenLifetime:   tokenLifetime,
 		Version:         stormVersion,
+		Releases:        releasesOf(stormHome, stormVersion),
 		Server:          servers.plain,
 		CertificateUser: named,
 		StormHome:       stormHome,
@@ -162,7 +167,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		BlobDelay:       time.Duration(conf.Int(config.NimbusTopologyBlobstoreDeletionDelayMs, 300_000)) * time.Millisecond,
 		HistoryKeep:     time.Duration(conf.Int(config.LogviewerCleanupAgeMins, 10080)) * time.Minute,
 	}
-	if _, err := cfg.gate(cfg.accessPlugins(), nil, nil, nil); err != nil {
+	_, err = cfg.gate(cfg.accessPlugins(), nil, nil, nil)
+	if err := errors.Join(err, cfg.storms().Check()); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	return cfg, nil
@@ -203,4 +209,17 @@ func (c *Config) lostAfter() time.Duration {
 		return 0
 	}
 	return election.DefaultLostAfter
+}
+
+// releasesOf returns Config.Releases.
+func releasesOf(home, version string) []string {
+	if releases := stormhome.Releases(home); releases != nil || home == "" {
+		return releases
+	}
+	return []string{version}
+}
+
+// storms returns the settings from which the cluster's default Storm follows.
+func (c *Config) storms() defaultstorm.Config {
+	return defaultstorm.Config{Conf: c.Conf, Releases: c.Releases, Version: c.Version}
 }

@@ -86,6 +86,13 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 	if err := n.verifyACLs(ctx, topologies); err != nil {
 		return err
 	}
+	hasLed, err := n.states.HasKey(ctx) // Every Nimbus of gust creates that key, and does so after the default.
+	if err != nil {
+		return err
+	}
+	if err := n.defaultStorm.Load(ctx, topologies, hasLed); err != nil {
+		return err
+	}
 	if err := cmp.Or(n.states.EnsureKey(ctx), n.rollout.Load(ctx, topologies), n.drain.Load(ctx), n.autoscaling.Load(ctx)); err != nil {
 		return err
 	}

@@ -32,6 +32,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
+	"github.com/gust-stream/gust/nimbus/internal/defaultstorm"
 	"github.com/gust-stream/gust/nimbus/internal/drain"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/engines"
@@ -85,32 +86,33 @@ type Nimbus struct {
 	now      func() time.Time
 
 	// These are the parts. wiring.go connects and runs them, and DESIGN.md describes them.
-	model       *model.Model
-	events      *eventlog.Log
-	election    *election.Elector
-	detector    *failure.Detector
-	scheduling  *scheduling.Loop
-	replication *replication.Controller
-	stateCalls  *states.Service
-	migration   *migration.Migrator
-	rollout     *rollout.Controller
-	drain       *drain.Drainer
-	taps        *taps.Service
-	autoscaling *autoscaling.Controller
-	multisite   *sitecoord.Coordinator
-	scaleout    *scaleout.Controller
-	statistics  *statistics.Cache
-	health      *health.Monitor
-	catalog     *catalog.Catalog
-	blobsync    *blobsync.Replicator
-	cleaner     *cleanup.Cleaner
-	plugins     *plugins.Runner
-	credentials *credentials.Manager
-	admission   *admission.Checker
-	engines     *engines.Chooser
-	summaries   *summary.Builder
-	guard       *guard.Guard
-	peers       *roster.Directory
+	model        *model.Model
+	events       *eventlog.Log
+	election     *election.Elector
+	detector     *failure.Detector
+	scheduling   *scheduling.Loop
+	replication  *replication.Controller
+	stateCalls   *states.Service
+	migration    *migration.Migrator
+	rollout      *rollout.Controller
+	drain        *drain.Drainer
+	taps         *taps.Service
+	autoscaling  *autoscaling.Controller
+	multisite    *sitecoord.Coordinator
+	scaleout     *scaleout.Controller
+	statistics   *statistics.Cache
+	health       *health.Monitor
+	catalog      *catalog.Catalog
+	blobsync     *blobsync.Replicator
+	cleaner      *cleanup.Cleaner
+	plugins      *plugins.Runner
+	credentials  *credentials.Manager
+	admission    *admission.Checker
+	engines      *engines.Chooser
+	summaries    *summary.Builder
+	defaultStorm *defaultstorm.Keeper
+	guard        *guard.Guard
+	peers        *roster.Directory
 	// accessPlugins runs the Java classes of the guard, if it has any.
 	accessPlugins *javaplugin.Plugins
 	// unguarded is the reason why the conf's access rules cannot be enforced, or nil.

@@ -55,6 +55,9 @@ func withSite(nimbus, own config.Conf, sub submission) config.Conf {
 		delete(own, config.TopologyClasspathBeginning)
 	}
 	saved := config.Merge(withoutStores(forTopologies(nimbus)), own)
+	if !own.Has(config.GustStormVersion) { // On Nimbus, that key is the cluster's default, which the topology may not have.
+		delete(saved, config.GustStormVersion)
+	}
 	delete(saved, config.StormLocalHostname)
 	delete(saved, config.StormZookeeperAuthPayload)
 	return saved

@@ -73,7 +73,9 @@ func TestAJavaWorkerGoesWhereItsReleaseOfStormIs(t *testing.T) {
 			c := site.Client(t)
 			old := nimbustest.WordCount(1, 1, 1)
 			old.StormVersion = new("2.4.0")
+			gone := supervisor("gone", true)
 			id := nimbustest.Submit(t, c, "old", nil, old)
+			gone.Stop()
 			nimbustest.Until(t, "a problem names the cause", func() bool {
 				o, _ := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{}) // It is asked again.
 				return slices.ContainsFunc(o.Problems, func(p monitor.Problem) bool { return strings.Contains(p.Why, "release of Storm") })

@@ -67,9 +67,13 @@ func (n *Nimbus) existingName(ctx context.Context, name string) (*model.Topology
 	return nil, apierr.UnknownName(name)
 }
 
-// GetNimbusConf returns Nimbus's conf as JSON, without its secrets.
+// GetNimbusConf returns Nimbus's conf as JSON, without its secrets, and with the cluster's default Storm.
 func (n *Nimbus) GetNimbusConf(context.Context) (string, error) {
-	text, err := config.Redact(n.cfg.Conf).JSON()
+	conf := config.Redact(n.cfg.Conf)
+	if version := n.defaultStorm.Default(); version != "" && n.election.CheckLoaded() == nil {
+		conf = config.Merge(conf, config.Conf{config.GustStormVersion: version})
+	}
+	text, err := conf.JSON()
 	return string(text), err
 }
 

@@ -110,7 +110,14 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 	if sub.owner, sub.principal, err = (owners{n}).submitter(ctx, name); err != nil {
 		return nil, n.guard.Record(ctx, name, err)
 	}
-	defaults, err := n.admission.ReleaseConf(topo)
+	var running *model.Topology
+	if r.Replaces {
+		running = n.model.ByName(name)
+	}
+	if err := n.defaultStorm.Apply(ctx, submitted, topo, running); err != nil {
+		return nil, err
+	}
+	defaults, err := n.admission.ReleaseConf(submitted, topo)
 	if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,11 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 	}
 	rekey(sub.id, shipped, user)
 	workerauth.AcceptNamelessCertificate(n.cfg.Conf, shipped)
-	conf := withSite(n.cfg.Conf, shipped, sub)
+	defaults, err := n.admission.ReleaseConf(shipped, user)
+	if err != nil {
+		return nil, err
+	}
+	conf := withSite(defaults, shipped, sub)
 	conf[config.TopologySubmitterUser] = stateapi.SiteOwner(d.Peer, sub.owner) // Keyed states are named by owner, and outlive the id.
 	spouts := kafkaspout.In(user)
 	multisite.SetKafkaSettings(conf, n.cfg.Conf, shipped, spouts)

@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
+	"github.com/gust-stream/gust/nimbus/internal/defaultstorm"
 	"github.com/gust-stream/gust/nimbus/internal/drain"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/engines"
@@ -67,8 +68,9 @@ func (n *Nimbus) createParts() {
 	n.autoscaling = autoscaling.New()
 	n.taps = &taps.Service{Model: n.model, Find: n.named, Key: n.states.Key, Secure: cfg.clients.supervisors.Config}
 	n.plugins = plugins.New(cfg.pluginHost(), n.log)
-	n.admission = &admission.Checker{Conf: cfg.Conf, Version: cfg.Version, Plugins: n.plugins}
+	n.admission = &admission.Checker{Conf: cfg.Conf, Version: cfg.Version, NoHome: cfg.StormHome == "", Plugins: n.plugins}
 	n.engines = &engines.Chooser{Version: cfg.Version, NoJava: cfg.NoJava, Conf: cfg.Conf, Model: n.model, Blobs: n.blobs, Log: n.log}
+	n.defaultStorm = &defaultstorm.Keeper{Config: cfg.storms(), Model: n.model, Nodes: n.cluster.Nodes(), Events: n.events, Log: n.log}
 	n.credentials = credentials.New(credentials.Config{
 		TokenLifetime: cfg.tokenLifetime, Format: cluster.FormatOf(cfg.Conf),
 		RenewEvery: time.Duration(max(cfg.Conf.Int(config.NimbusCredentialRenewersFreqSecs, 600), 1)) * time.Second,

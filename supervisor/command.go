@@ -24,6 +24,7 @@ func (s *Supervisor) command(c container.Command) container.Command {
 		JavaVersions:  s.cfg.JavaVersions,
 		StormHome:     s.cfg.StormHome,
 		StormVersion:  s.cfg.StormVersion,
+		Libraries:     s.cfg.Libraries,
 		ConfDir:       s.cfg.ConfDir,
 		StormConfFile: s.cfg.ConfFile,
 		LogDir:        s.cfg.LogDir,

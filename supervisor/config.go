@@ -57,6 +57,10 @@ type Config struct {
 	NoJava bool
 	// JavaVersions has the major version of Java for each entry of gust.worker.java.home.map, and under "" for all other workers.
 	JavaVersions map[string]int
+	// Obstacles says why the Java workers of a release cannot start here, by version. It is reported to Nimbus too.
+	Obstacles map[string]string
+	// Libraries has the directory of each release of a Storm home with several, by version.
+	Libraries map[string]string
 	// Intervals replace some of Storm's default intervals for workers. The values are seconds, by conf key.
 	Intervals map[string]int
 
@@ -131,6 +135,7 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 	secs := func(key string, def int64) time.Duration { return time.Duration(conf.Int(key, def)) * time.Second }
 	cfg := Config{
 		Conf: conf, StormHome: src.StormHome, StormVersion: src.StormVersion, ConfDir: confDir, ConfFile: confFile,
+		Libraries: libraries(src.StormHome),
 		Layout: localstate.Layout{
 			Local: localDir, Artifacts: config.ArtifactsDir(conf, src.StormHome),
 		},

@@ -121,6 +121,7 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	if why := s.groups.Fault(); why != "" {
 		cluster.SetLimitsFault(info, rootcause.Abridged(why, monitor.LongestWhy))
 	}
+	cluster.SetStormObstacles(info, s.cfg.Obstacles)
 	if s.cfg.NoJava {
 		cluster.SetNoJava(info)
 		return info

@@ -10,7 +10,17 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
+
+// libraries returns Config.Libraries.
+func libraries(home string) map[string]string {
+	dirs := map[string]string{}
+	for _, version := range stormhome.Releases(home) {
+		dirs[version] = stormhome.Libraries(home, version)
+	}
+	return dirs
+}
 
 // installedReleases reports for each version in the class path map whether its JARs are here. They may be added while the supervisor runs.
 func installedReleases(conf config.Conf) map[string]bool {

@@ -82,7 +82,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 // classNames returns the classes that the topology's Java workers register with Kryo.
 func classNames(s Setup) kryo.Names {
 	classes := slices.Collect(maps.Keys(s.Conf.Map(config.TopologyKryoRegister)))
-	if stormversion.Parse(s.Topology.GetStormVersion()).Major >= 3 {
+	if stormversion.Parse(topology.StormVersion(s.Conf, s.Topology)).Major >= 3 {
 		return kryo.RegisteredInStorm3(classes)
 	}
 	return kryo.Registered(classes)

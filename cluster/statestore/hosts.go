@@ -46,6 +46,12 @@ func (s *Store) EnsureKey(ctx context.Context) error {
 	return nil
 }
 
+// HasKey reports whether that secret exists.
+func (s *Store) HasKey(ctx context.Context) (bool, error) {
+	key, err := s.nodes.Get(ctx, keyNode)
+	return key != nil, err
+}
+
 // WatchKey calls changed with that secret, at once and after each change, until ctx ends. The secret is nil until a Nimbus of gust has
 // created it.
 func (s *Store) WatchKey(ctx context.Context, changed func(key []byte)) error {

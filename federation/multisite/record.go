@@ -168,6 +168,8 @@ func Shipped(stored, site config.Conf) config.Conf {
 		// on by default, so a member's workers would otherwise run without it.
 		case key == config.GustWorkerJavaFast && stored.Bool(key, false):
 			shipped[key] = value
+		case key == config.GustStormVersion: // All sites run the same release, whatever their defaults are.
+			shipped[key] = value
 		case isOwn && config.IsSecret(key): // a secret key of the site's conf stays in the site, even if its value has changed since the submit
 		case isOwn && reflect.DeepEqual(own, value) &&
 			(!under(key, "topology.", "gust.topology.", config.GustShed) ||

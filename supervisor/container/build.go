@@ -115,6 +115,9 @@ func (c Command) jvmOptions(m memory) []string {
 		// Netty 4.2 checks a server's host name by default, but Storm's client gives it none, so every handshake would fail.
 		options = append(options, "-Dorg.apache.storm.shade.io.netty.handler.ssl.defaultEndpointVerificationAlgorithm=NONE")
 	}
+	if c.ChecksHostNames() { // The worker must then resolve the name of a peer that has moved, and does so only once.
+		options = append(options, "-Dsun.net.inetaddr.ttl=0", "-Dsun.net.inetaddr.negative.ttl=0")
+	}
 	gc := conf[config.TopologyWorkerGcChildopts]
 	if gc == nil {
 		gc = host.Conf[config.WorkerGcChildopts]

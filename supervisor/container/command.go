@@ -55,8 +55,10 @@ type Host struct {
 	JavaVersions map[string]int
 	// StormHome is the directory that holds lib-worker or lib-common, extlib, log4j2 and conf.
 	StormHome string
-	// StormVersion is the version of the jars in StormHome, e.g. "2.8.3".
+	// StormVersion is the version of the jars in StormHome, such as "3.2.0".
 	StormVersion string
+	// Libraries has the directory with the lib-worker of each release, by version, if StormHome has several. StormVersion is one of them.
+	Libraries map[string]string
 	// ConfDir is the directory of storm.yaml, on the worker's class path. (A worker of Storm before 2.6 gets a copy of
 	// it that adds Intervals; useConfDirCopy makes it.)
 	ConfDir string

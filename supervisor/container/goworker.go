@@ -28,6 +28,7 @@ func (c Command) buildGo() *Invocation {
 // writeGoWorker writes the settings that are not on the command line. The worker's directory must be there.
 func (c Command) writeGoWorker(layout localstate.Layout) error {
 	conf := c.withoutDaemonSecrets()
+	delete(conf, config.GustStormVersion) // Only the topology's own value says which Storm its Java workers run.
 	private := slices.Clone(c.Host.Private)
 	if c.Host.Hostname != "" {
 		if !conf.Has(config.StormLocalHostname) {

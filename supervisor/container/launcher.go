@@ -137,6 +137,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	if err := checkNames(cmd); err != nil {
 		return nil, err
 	}
+	cmd = cmd.onOwnRelease()
 	if cmd.Program == "" && l.cfg.ClassData && cmd.Archive == nil && !cmd.NoArchive {
 		cmd.Archive = l.archives.find(cmd.Host)
 	}

@@ -5,8 +5,6 @@ package container
 // This file refuses Java workers that could not log in to their supervisor.
 
 import (
-	"fmt"
-
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
@@ -15,14 +13,8 @@ import (
 // checkLogin refuses a worker whose Storm cannot read its token on its Java. Each transport that takes tokens looks for one before it connects.
 func (c Command) checkLogin() error {
 	release := c.release().Version
-	if !stormversion.Parse(release).Known() || !thriftauth.AcceptsTokens(c.Host.Conf, thriftauth.Supervisor) {
-		return nil
-	}
-	if java := c.Host.javaMajor(release); !stormhome.CanLogIn(release, java) {
-		return fmt.Errorf("a worker of Storm %s cannot log in on Java %d, so all its heartbeats would fail; "+
-			"use Storm 2.8.6 or newer, or give the supervisor Java 21 or older", release, java)
-	}
-	return nil
+	workers := stormhome.Workers{Version: release, LogIn: thriftauth.AcceptsTokens(c.Host.Conf, thriftauth.Supervisor)}
+	return workers.CheckLogin(c.Host.javaMajor(release))
 }
 
 // javaMajor returns the version of the Java that runs the workers of a release, or 0 if it is unknown.

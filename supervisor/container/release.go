@@ -14,15 +14,39 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// wantedVersion is the version that the topology asks for.
+// wantedVersion is the version that the topology asks for. If its client has named none, Nimbus has noted one in its conf. A topology
+// with neither is older than that note, and so stays on the oldest release of the Storm home.
 func (c Command) wantedVersion() string {
-	return cmp.Or(c.Topology.Version, c.Host.Conf.String(config.SupervisorWorkerDefaultVersion, c.Host.StormVersion))
+	oldest := c.Host.StormVersion
+	for version := range c.Host.Libraries {
+		if stormversion.Compare(version, oldest) < 0 {
+			oldest = version
+		}
+	}
+	return cmp.Or(c.Topology.Version, c.Topology.Conf.String(config.GustStormVersion, ""),
+		c.Host.Conf.String(config.SupervisorWorkerDefaultVersion, oldest))
+}
+
+// onOwnRelease returns the command with the worker's release as that of the Storm home, if the home has it. The worker then gets the
+// home's extlib and a class-data archive, which a class path from the map does not.
+func (c Command) onOwnRelease() Command {
+	if version := c.release().Version; c.Host.Libraries[version] != "" {
+		c.Host.StormVersion = version
+	}
+	return c
 }
 
 // release is the release that the worker runs. Its Entry is the class path, unless it is the release of the Storm home.
 func (c Command) release() stormversion.Release {
 	release, _ := stormversion.Choose(c.Host.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Host.StormVersion, c.wantedVersion())
 	return release
+}
+
+// ChecksHostNames reports whether the worker looks for the host of each other worker in its certificate, as Storm does since 3.1.
+func (c Command) ChecksHostNames() bool {
+	setting := func(key string, usual bool) bool { return c.Topology.Conf.Bool(key, c.Host.Conf.Bool(key, usual)) }
+	return setting(config.StormMessagingNettyTlsEnable, false) && setting(config.StormMessagingNettyTlsHostnameVerification, true) &&
+		!stormversion.Parse(c.release().Version).Before(3, 1)
 }
 
 // java is the program that runs the workers of a release.
@@ -36,7 +60,7 @@ func (h Host) java(version string) string {
 
 // libs returns the directories of the Storm home that hold the workers' JARs. Only Storm 3 has a lib-common.
 func (h Host) libs() []string {
-	libs := config.WorkerLibs(h.StormHome)
+	libs := config.WorkerLibs(cmp.Or(h.Libraries[h.StormVersion], h.StormHome))
 	if stormversion.Parse(h.StormVersion).Major < 3 {
 		return libs[1:]
 	}

@@ -81,6 +81,7 @@ func (l *Launcher) prepare(cmd Command) (*StandbyJVM, error) {
 	if err := checkNames(cmd); err != nil {
 		return nil, err
 	}
+	cmd = cmd.onOwnRelease()
 	if err := cmd.standbyObstacle(l.cfg.Environ); err != nil {
 		return nil, err
 	}

@@ -125,10 +125,7 @@ type stamp struct {
 // tracks.
 func stamps(host Host) []stamp {
 	var list []stamp
-	for _, path := range []string{
-		filepath.Join(host.ConfDir, "storm.yaml"), host.StormConfFile,
-		filepath.Join(host.StormHome, "lib-common"), filepath.Join(host.StormHome, "lib-worker"), filepath.Join(host.StormHome, "extlib"),
-	} {
+	for _, path := range append(host.libs(), filepath.Join(host.ConfDir, "storm.yaml"), host.StormConfFile, filepath.Join(host.StormHome, "extlib")) {
 		s := stamp{path: path}
 		if info, err := os.Stat(path); err == nil {
 			s.size, s.time = info.Size(), info.ModTime().UnixNano()

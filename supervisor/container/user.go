@@ -31,7 +31,7 @@ func (l *Launcher) userFor(cmd Command, program string) (*osuser.Account, error)
 	}
 	paths := []string{program, l.cfg.Layout.Local + "/.", l.cfg.Layout.Artifacts + "/."}
 	if cmd.Program == "" {
-		paths = append(paths, filepath.Join(cmd.Host.StormHome, "lib-worker"))
+		paths = append(paths, cmd.Host.libs()...)
 	}
 	return user, user.Do(func() error {
 		for _, path := range paths {

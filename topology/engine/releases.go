@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/topology"
 )
 
 // releases returns the release that the topology's Java workers would run on each of the homes. That is the home's own, or one from
@@ -19,7 +20,7 @@ func releases(in Input) []stormversion.Release {
 	paths := in.Conf.Map(config.SupervisorWorkerVersionClasspathMap)
 	var all []stormversion.Release
 	for _, home := range slices.Compact(slices.Clone(in.Homes)) {
-		wanted := cmp.Or(in.Topology.GetStormVersion(), in.Conf.String(config.SupervisorWorkerDefaultVersion, ""), home)
+		wanted := cmp.Or(topology.StormVersion(in.Conf, in.Topology), in.Conf.String(config.SupervisorWorkerDefaultVersion, ""), home)
 		release, _ := stormversion.Choose(paths, home, wanted)
 		all = append(all, release)
 	}
@@ -51,8 +52,10 @@ func (d *decision) avoidOldWorkers() {
 
 // onStorm3 reports whether the topology's Java workers may be of Storm 3 or newer.
 func (d *decision) onStorm3() bool {
-	return stormversion.Parse(d.in.Topology.GetStormVersion()).Major >= 3 ||
-		slices.ContainsFunc(releases(d.in), func(r stormversion.Release) bool { return stormversion.Parse(r.Version).Major >= 3 })
+	if line := stormversion.Parse(topology.StormVersion(d.in.Conf, d.in.Topology)); line.Known() {
+		return line.Major >= 3
+	}
+	return slices.ContainsFunc(releases(d.in), func(r stormversion.Release) bool { return stormversion.Parse(r.Version).Major >= 3 })
 }
 
 // storm3Only returns the feature of Storm 3 that a component needs and Go workers lack, or "". Each of the two features sends one of the

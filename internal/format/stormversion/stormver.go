@@ -36,6 +36,9 @@ func (l Line) compare(o Line) int {
 	return cmp.Or(cmp.Compare(l.Major, o.Major), cmp.Compare(l.Minor, o.Minor))
 }
 
+// Compare orders two versions by their lines.
+func Compare(a, b string) int { return Parse(a).compare(Parse(b)) }
+
 // Release is the result of a look-up.
 type Release struct {
 	Version string
@@ -58,7 +61,7 @@ func Choose(byVersion map[string]any, home, wanted string) (Release, bool) {
 	if len(versions) == 0 {
 		return Release{Version: home}, false
 	}
-	slices.SortFunc(versions, func(a, b string) int { return cmp.Or(Parse(a).compare(Parse(b)), strings.Compare(b, a)) })
+	slices.SortFunc(versions, func(a, b string) int { return cmp.Or(Compare(a, b), strings.Compare(b, a)) })
 	versions = slices.CompactFunc(versions, func(a, b string) bool { return Parse(a) == Parse(b) })
 	chosen := versions[len(versions)-1]
 	if i := slices.IndexFunc(versions, func(version string) bool { return Parse(version).compare(want) >= 0 }); i >= 0 {

@@ -60,7 +60,7 @@ func findRuntime(ctx context.Context, home, stormVersion string) (java string, c
 	if home == "" {
 		return "", nil, errors.New(`there is no Storm home; lay one out with "gust storm-home", or name one with --storm-home`)
 	}
-	if classpath, err = stormhome.ServerClasspath(home, true); err != nil {
+	if classpath, err = stormhome.ServerClasspath(home, stormVersion, true); err != nil {
 		return "", nil, err
 	}
 	found, err := stormhome.FindJava(ctx, stormVersion)

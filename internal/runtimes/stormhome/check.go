@@ -61,8 +61,8 @@ func formatMark(jars []jarEntry) []byte {
 	return text
 }
 
-// release is the version that a home's file RELEASE names, or "".
-func release(dir string) string {
+// Release is the version that a home's file RELEASE names, or "".
+func Release(dir string) string {
 	text, _ := regularfile.ReadAtMost(filepath.Join(dir, "RELEASE"), 1<<10) // an incomplete home has none
 	return strings.TrimSpace(string(text))
 }
@@ -106,7 +106,7 @@ func advise(dir, damage string) error {
 	if _, ours := readMark(dir); !ours {
 		return fmt.Errorf("the Storm home %s is incomplete: %s; unpack the Apache Storm release again, or lay out a home with \"gust storm-home\"", dir, damage)
 	}
-	version := release(dir)
+	version := Release(dir)
 	if CheckVersion(version) != nil {
 		version = config.TableVersion
 	}

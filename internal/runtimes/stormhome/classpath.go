@@ -10,13 +10,14 @@ import (
 	"slices"
 )
 
-// ServerClasspath returns the class path that includes storm-server. With daemon it also has the plug-ins that only daemons get:
-// extlib-daemon and STORM_EXT_CLASSPATH_DAEMON.
-func ServerClasspath(home string, daemon bool) ([]string, error) {
-	if err := CheckServer(home); err != nil {
+// ServerClasspath returns the class path of a home's release that includes storm-server. With daemon it also has the plug-ins that only
+// daemons get: extlib-daemon and STORM_EXT_CLASSPATH_DAEMON.
+func ServerClasspath(home, version string, daemon bool) ([]string, error) {
+	libraries := Libraries(home, version)
+	if err := CheckServer(libraries); err != nil {
 		return nil, err
 	}
-	path := slices.Concat(Jars(home), Jars(filepath.Join(home, "lib-common")), Jars(filepath.Join(home, "lib")), Jars(filepath.Join(home, "extlib")))
+	path := slices.Concat(Jars(home), Jars(filepath.Join(libraries, commonLib)), Jars(filepath.Join(libraries, serverLib)), Jars(filepath.Join(home, "extlib")))
 	variables := []string{"STORM_EXT_CLASSPATH"}
 	if daemon {
 		path = append(path, Jars(filepath.Join(home, "extlib-daemon"))...)

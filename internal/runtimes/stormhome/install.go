@@ -105,7 +105,7 @@ func (r Request) install(ctx context.Context) (Outcome, error) {
 	if !ours && slices.ContainsFunc(entries, func(entry fs.DirEntry) bool { return !isWork(entry.Name()) && entry.Name() != "lost+found" }) {
 		return "", fmt.Errorf("%s is not empty and is not a home that gust laid out; name another directory", r.Dir)
 	}
-	if have := release(r.Dir); have != "" && have != r.Version {
+	if have := Release(r.Dir); have != "" && have != r.Version {
 		return "", fmt.Errorf("%s is a home of Storm %s, not %s; name another directory", r.Dir, have, r.Version)
 	}
 	missing := slices.DeleteFunc(r.libraries(), func(lib library) bool {

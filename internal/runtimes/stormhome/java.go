@@ -36,17 +36,16 @@ func MinJava(stormVersion string) int {
 	return 8
 }
 
-// CanLogIn reports whether the Thrift clients of a Storm release can authenticate on a major version of Java. Before 2.8.6 they call
-// Subject.getSubject, which Java 24 and later refuse.
-func CanLogIn(stormVersion string, java int) bool {
-	return java < 24 || slices.Compare(numbers(stormVersion), []int{2, 8, 6}) >= 0
+// olderThan reports whether a version is known, and before the release with the given numbers.
+func olderThan(version string, release ...int) bool {
+	known := numbers(version)
+	return len(known) > 0 && slices.Compare(known, release) < 0
 }
 
 // CanCallNimbus reports whether a Storm release can open a connection to Nimbus on a major version of Java. Before 2.8.1 it calls
 // Subject.getSubject even without authentication. A release whose number is unknown is assumed to work.
 func CanCallNimbus(stormVersion string, java int) bool {
-	version := numbers(stormVersion)
-	return java < 24 || len(version) == 0 || slices.Compare(version, []int{2, 8, 1}) >= 0
+	return java < 24 || !olderThan(stormVersion, 2, 8, 1)
 }
 
 // FindJava returns the Java of $JAVA_HOME, or else of the PATH, as Storm chooses it. The error says why that one cannot

@@ -16,6 +16,8 @@ type Checker struct {
 	// Conf is Nimbus's whole conf, and Version is the Storm release that Nimbus reports.
 	Conf    config.Conf
 	Version string
+	// NoHome is set if Nimbus has no Storm home. It then leaves it to the supervisors whether they have Storm 2.
+	NoHome  bool
 	Plugins Plugins
 }
 

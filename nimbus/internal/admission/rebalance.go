@@ -74,6 +74,7 @@ func (c *Checker) FixedKeys() []string {
 // notOverridden are the keys that a rebalance may not set.
 func notOverridden() []string {
 	return []string{
+		config.GustStormVersion,
 		config.TopologySubmitterPrincipal, config.TopologySubmitterUser, config.StormZookeeperSuperACL, config.StormZookeeperTopologyAuthScheme,
 		config.StormZookeeperTopologyAuthPayload, config.StormLocalHostname, config.StormWorkersArtifactsDir, config.StormId, config.TopologyName,
 		config.TopologyUsers, config.StormCgroupHierarchyDir, config.WorkerMetrics, config.GustTopologySites,

@@ -17,11 +17,12 @@ import (
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
-// releaseOf returns the release for a topology, and false if none has its major version.
-func (c *Checker) releaseOf(topo *storm.StormTopology) (stormversion.Release, bool) {
-	wanted := cmp.Or(topo.GetStormVersion(), c.Conf.String(config.SupervisorWorkerDefaultVersion, ""), c.Version)
+// releaseOf returns the release for a topology that asks for a version, which may be "". It returns false if none has its major version.
+func (c *Checker) releaseOf(version string) (stormversion.Release, bool) {
+	wanted := cmp.Or(version, c.Conf.String(config.SupervisorWorkerDefaultVersion, ""), c.Version)
 	return stormversion.Choose(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Version, wanted)
 }
 
@@ -32,8 +33,11 @@ func (c *Checker) checkRelease(topo *storm.StormTopology) error {
 		return nil
 	}
 	major := func(v string) string { m, _, _ := strings.Cut(v, "."); return m }
-	release, found := c.releaseOf(topo)
-	if !found && major(version) != major(c.Version) {
+	release, found := c.releaseOf(version)
+	leftToSupervisors := c.NoHome && stormversion.Parse(version).Major == 2
+	if !found && leftToSupervisors {
+		release.Version = version
+	} else if !found && major(version) != major(c.Version) {
 		known := append(slices.Sorted(maps.Keys(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap))), c.Version)
 		return apierr.Invalid("Topology submitted with storm version %s but could not find a configured compatible version to use [%s]. "+
 			"Add that release to %s on Nimbus and on the supervisors", version, strings.Join(known, ", "), config.SupervisorWorkerVersionClasspathMap)
@@ -47,8 +51,8 @@ func (c *Checker) checkRelease(topo *storm.StormTopology) error {
 
 // ReleaseConf returns the conf from which a topology takes its defaults. A release from the map has defaults of its own. If its JARs are
 // only on the supervisors, Nimbus's defaults serve from Storm 2 on, but older workers crash on them.
-func (c *Checker) ReleaseConf(topo *storm.StormTopology) (config.Conf, error) {
-	release, _ := c.releaseOf(topo)
+func (c *Checker) ReleaseConf(submitted config.Conf, topo *storm.StormTopology) (config.Conf, error) {
+	release, _ := c.releaseOf(topology.StormVersion(submitted, topo))
 	if release.Entry == "" {
 		return c.Conf, nil
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
 )
 
@@ -45,7 +46,13 @@ func (ch *Chooser) ForSubmit(s *model.Submission) error {
 	if err := ch.checkGraphs(s.State.Code.User, inService); err != nil {
 		return apierr.AsInvalid(err)
 	}
-	return ch.choose(s, ch.withFastPathDefault)
+	if err := ch.choose(s, ch.withFastPathDefault); err != nil {
+		return err
+	}
+	if err := checkRunnable(s.State, ch.Model.Supervisors()); err != nil {
+		return apierr.AsInvalid(err)
+	}
+	return nil
 }
 
 // ForReturn chooses the engines of a version that has run before, as in a rollback. Today's defaults do not apply to it.
@@ -134,7 +141,7 @@ func (ch *Chooser) runningEngines(next *model.Code) map[string]engine.Engine {
 // withRelease returns a new map of the supervisors, without those that lack a topology's release of Storm and so get none of its Java workers.
 func (ch *Chooser) withRelease(c *model.Code) map[string]*storm.SupervisorInfo {
 	supervisors := maps.Clone(ch.Model.Supervisors())
-	for id := range ch.Model.LackingRelease(c.User.GetStormVersion()) {
+	for id := range ch.Model.LackingRelease(topology.StormVersion(c.Conf, c.User)) {
 		delete(supervisors, id)
 	}
 	return supervisors

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
 )
 
@@ -48,7 +49,7 @@ func (ch *Chooser) withFastPathObstacles(c *model.Code, supervisors map[string]*
 	hosts := map[string][]string{}
 	if c.Conf.Bool(config.GustWorkerJavaFast, false) {
 		for _, info := range supervisors {
-			if why := fastPathObstacle(c.Conf, info, ch.releaseOn(info, c.User)); why != "" {
+			if why := fastPathObstacle(c.Conf, info, ch.releaseOn(info, topology.StormVersion(c.Conf, c.User))); why != "" {
 				hosts[why] = append(hosts[why], info.Hostname)
 			}
 		}

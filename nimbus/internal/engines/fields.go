@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // checkFieldState refuses a topology whose gust.state.fields or gust.state.trident could not be honoured. The names of the fields are
@@ -32,7 +33,7 @@ func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, 
 		if cluster.NoJava(info) {
 			continue
 		}
-		release := ch.releaseOn(info, topo)
+		release := ch.releaseOn(info, topology.StormVersion(conf, topo))
 		switch java, keeps := cluster.FieldStateJava(info, release); {
 		case !keeps:
 			return fmt.Errorf("%s needs keyed state and a gust newer than 0.2.0 on every supervisor; upgrade the one on %s, or set %s: true there",
@@ -48,9 +49,9 @@ func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, 
 	return nil
 }
 
-// releaseOn returns the version of Storm with which a supervisor would run a topology's workers.
-func (ch *Chooser) releaseOn(info *storm.SupervisorInfo, topo *storm.StormTopology) string {
-	wanted := cmp.Or(topo.GetStormVersion(), ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
+// releaseOn returns the version of Storm with which a supervisor would run the workers of a topology that asks for a version, which may be "".
+func (ch *Chooser) releaseOn(info *storm.SupervisorInfo, asked string) string {
+	wanted := cmp.Or(asked, ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
 	if version, reported := model.ReleaseOn(info, wanted); reported {
 		return version
 	}

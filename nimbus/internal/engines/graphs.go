@@ -22,7 +22,7 @@ func (ch *Chooser) checkGraphs(topo *storm.StormTopology, supervisors map[string
 	}
 	for _, id := range slices.Sorted(maps.Keys(supervisors)) {
 		info := supervisors[id]
-		release := ch.releaseOn(info, topo)
+		release := ch.releaseOn(info, topo.GetStormVersion())
 		if !cluster.NoJava(info) && stormversion.GraphsDiffer(topo.GetStormVersion(), release) {
 			return fmt.Errorf("the client's Storm %.50s has serialized the topology's Trident or Streams bolts, and Storm %s on %s cannot read them, "+
 				"because %s changed their form; submit the same JAR with Storm %[2]s (see gust storm-home)",

@@ -5,17 +5,20 @@
 package model
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // LackingRelease returns the supervisors that must not run the Java workers of a topology that was submitted with a version of Storm. Such a
-// supervisor has no release with that major version, or lacks the JARs of the one that it would choose, or lacks a better match that another
-// has in its class path map. Storm homes alone may differ within a major version, so that they can be upgraded one by one. A supervisor that
-// does not report its releases is assumed to have all.
+// supervisor has an [Obstacle], or lacks a better match that another has in its class path map. Storm homes alone may differ within a major
+// version, so that they can be upgraded one by one. A supervisor that does not report its releases is assumed to have all.
 func LackingRelease(supervisors map[string]*storm.SupervisorInfo, wanted string) (lacking map[string]bool) {
 	if !stormversion.Parse(wanted).Known() {
 		return nil
@@ -25,7 +28,7 @@ func LackingRelease(supervisors map[string]*storm.SupervisorInfo, wanted string)
 	for id, info := range supervisors {
 		reports[id] = cluster.StormReleases(info)
 		for version, installed := range reports[id] {
-			if installed {
+			if installed && cluster.StormObstacle(info, version) == "" {
 				anywhere[version] = true
 			}
 		}
@@ -36,13 +39,35 @@ func LackingRelease(supervisors map[string]*storm.SupervisorInfo, wanted string)
 		if installed == nil || !stormversion.Parse(home).Known() {
 			continue
 		}
-		own, found := chooseRelease(installed, home, wanted)
+		own, _ := chooseRelease(installed, home, wanted)
 		best, _ := chooseRelease(anywhere, home, wanted)
-		if !found || own != home && !installed[own] || stormversion.Parse(own) != stormversion.Parse(best) {
+		if Obstacle(supervisors[id], wanted) != "" || stormversion.Parse(own) != stormversion.Parse(best) {
 			lacking[id] = true
 		}
 	}
 	return lacking
+}
+
+// Obstacle says why a supervisor cannot start the Java workers of a topology that asks for a version of Storm, which may be "". It returns
+// "" if no reason is known.
+func Obstacle(info *storm.SupervisorInfo, wanted string) string {
+	home := info.GetVersion()
+	if cluster.NoJava(info) {
+		return cmp.Or(cluster.StormObstacle(info, home), "there is no Java or no Storm home")
+	}
+	installed := cluster.StormReleases(info)
+	if installed == nil || !stormversion.Parse(home).Known() || !stormversion.Parse(wanted).Known() {
+		return ""
+	}
+	own, found := chooseRelease(installed, home, wanted)
+	switch {
+	case !found:
+		return fmt.Sprintf("neither the Storm home, which is of %s, nor %s has a release of Storm %d",
+			home, config.SupervisorWorkerVersionClasspathMap, stormversion.Parse(wanted).Major)
+	case own != home && !installed[own]:
+		return fmt.Sprintf("the JARs that %s names for Storm %s are missing", config.SupervisorWorkerVersionClasspathMap, own)
+	}
+	return cluster.StormObstacle(info, own)
 }
 
 // LackingRelease is the function of that name for the supervisors that are not drained. A release that only those have must not keep their
@@ -69,10 +94,10 @@ func chooseRelease(versions map[string]bool, home, wanted string) (version strin
 	return release.Version, found
 }
 
-// StormVersion returns the version of Storm with which a topology was submitted, or "" if that is unknown or it is a dataflow.
+// StormVersion returns the version of Storm that a topology asks for, or "" if that is unknown or it is a dataflow.
 func (t *Topology) StormVersion() string {
 	if !t.Readable() || t.IsDataflow() {
 		return ""
 	}
-	return t.Code.User.GetStormVersion()
+	return topology.StormVersion(t.Code.Conf, t.Code.User)
 }

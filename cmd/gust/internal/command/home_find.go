@@ -87,7 +87,12 @@ func NeedHome(sources config.Sources) error {
 	if sources.StormHome == "" {
 		return errors.New("no Storm home: run \"gust storm-home\" to download one, or name an unpacked Apache Storm release with --storm-home or STORM_HOME")
 	}
-	return stormhome.Check(sources.StormHome)
+	return stormhome.Check(Libraries(sources))
+}
+
+// Libraries returns the directory with the lib and lib-worker of the release that a conf was loaded with.
+func Libraries(sources config.Sources) string {
+	return stormhome.Libraries(sources.StormHome, sources.StormVersion)
 }
 
 // NeedJava refuses to go on without a Storm home and a Java that can run it.
@@ -101,13 +106,13 @@ func NeedJava(ctx context.Context, sources config.Sources) error {
 
 // CheckJava says what keeps Java workers from starting here, "" if nothing does; Go workers need none of it. A Storm home that was
 // chosen has to be complete.
-func CheckJava(sources config.Sources) (obstacle string, err error) {
+func CheckJava(conf config.Conf, sources config.Sources) (obstacle string, err error) {
 	err = NeedHome(sources)
 	switch {
 	case err != nil && sources.StormHome != "":
 		return "", err
 	case err == nil:
-		_, err = stormhome.FindJava(context.Background(), sources.StormVersion)
+		_, err = stormhome.JavaIn(context.Background(), javaHomeOf(conf, sources.StormVersion), sources.StormVersion)
 	}
 	if err != nil {
 		return "only components that run on Go workers can run here: " + err.Error(), nil //nolint:nilerr // a warning is made of it

@@ -37,7 +37,11 @@ type Settings struct {
 	ReadDir    string // the conf directory to read, "" for the usual one
 	OwnDirs    bool   // the command chooses the default data directories itself
 	HomeChosen bool   // set by load; see stormhome.Home.Chosen
-	warned     bool   // load has said that it does not read a home's conf
+	// Older is set by Load if this machine's Java is too old for the newest release of the Storm home, and says so.
+	Older      string
+	homeOrigin stormhome.Origin // set by Load
+	release    string           // the release of a home with several that a client has to use, or ""
+	warned     bool             // load has said that it does not read a home's conf
 }
 
 // Register adds the flags that find the configuration.
@@ -78,6 +82,9 @@ func (s *Settings) Load() (config.Conf, config.Sources, error) {
 		home, options.StormHome = stormhome.Home{}, ""
 		conf, sources, err = config.Load(options)
 	}
+	if releases := stormhome.Releases(home.Dir); err == nil && releases != nil {
+		conf, sources, err = s.loadRelease(options, conf, releases)
+	}
 	if err != nil {
 		if errors.Is(err, zip.ErrFormat) { // Storm's defaults are read from its client JAR
 			return nil, sources, cmp.Or(stormhome.CheckFully(home.Dir), err)
@@ -89,6 +96,7 @@ func (s *Settings) Load() (config.Conf, config.Sources, error) {
 		fmt.Fprintf(os.Stderr, "warning: %s is not read, because no setting names that Storm home; set STORM_HOME=%s to use it\n", file, home.Dir)
 	}
 	s.HomeChosen = home.Chosen()
+	s.homeOrigin = home.Origin
 	PlaceData(conf, sources, home, s.OwnDirs)
 	return conf, sources, nil
 }

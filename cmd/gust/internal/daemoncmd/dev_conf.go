@@ -31,12 +31,15 @@ func PrepareDev(d *DaemonSettings, dir string) (config.Conf, config.Sources, err
 	if err != nil {
 		return nil, sources, err
 	}
-	obstacle, err := command.CheckJava(sources)
+	obstacle, err := command.CheckJava(conf, sources)
 	if err != nil {
 		return nil, sources, err
 	}
 	if obstacle != "" {
 		sources.Warnings = append(sources.Warnings, obstacle)
+	}
+	if d.Older != "" {
+		sources.Warnings = append(sources.Warnings, fmt.Sprintf("%s, which runs Storm %s", d.Older, sources.StormVersion))
 	}
 	read := sources
 	if !d.HomeChosen { // then a file in the home was read only because the user named it

@@ -62,7 +62,7 @@ func buildNimbus(conf config.Conf, sources config.Sources, bind string, deps nim
 		return nil, err
 	}
 	cfg.AwaitSessions = !slices.Contains([]string{"", "defaults"}, sources.Of[config.StormZookeeperSessionTimeout])
-	cfg.NoJava = lacksJava(sources)
+	cfg.NoJava = lacksJava(conf, sources)
 	cfg.ConfDir, cfg.GustVersion = sources.ConfDir, command.ThisBuild().Version
 	deps.Blobs = blobstore.New(filepath.Join(config.BlobRoot(conf, sources.StormHome), "blobs"), deps.Log)
 	return nimbus.New(cfg, deps), nil

@@ -37,12 +37,15 @@ its keyed state to other supervisors.`,
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsSupervisorPort, func(ctx context.Context, p Process) error {
 			keepThreadsSpare()
-			obstacle, err := command.CheckJava(p.sources)
+			obstacle, err := command.CheckJava(p.Conf, p.sources)
 			if err != nil {
 				return err
 			}
 			if obstacle != "" {
 				p.log.Warn("conf", zap.String("warning", obstacle))
+			}
+			if d.Older != "" {
+				p.log.Info("this machine's default Java runs only the older Storm of its home", zap.String("why", d.Older))
 			}
 			state, err := connectClusterAs(ctx, p.Conf, config.SupervisorChildopts, p.log)
 			if err != nil {
@@ -110,7 +113,8 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 	if err != nil {
 		return nil, err
 	}
-	cfg.BindHost, cfg.NoJava = bind, lacksJava(sources)
+	cfg.BindHost, cfg.NoJava = bind, lacksJava(conf, sources)
+	cfg.Obstacles = command.Obstacles(conf, sources)
 	cfg.JavaVersions, cfg.GustVersion = command.JavaVersions(conf), command.ThisBuild().Version
 	cfg.InContainer = !dev && os.Getenv(containerVariable) != ""
 	if dev { // its workers end with it, and read the completed storm.yaml that it writes
@@ -120,7 +124,7 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 }
 
 // lacksJava reports whether Java workers cannot start on this machine.
-func lacksJava(sources config.Sources) bool {
-	obstacle, err := command.CheckJava(sources)
+func lacksJava(conf config.Conf, sources config.Sources) bool {
+	obstacle, err := command.CheckJava(conf, sources)
 	return err != nil || obstacle != ""
 }

@@ -92,7 +92,7 @@ func analyse(ctx context.Context, in Input, components []*Component) error {
 	if err := os.WriteFile(classpath[0], jars.State(), 0o600); err != nil {
 		return err
 	}
-	for _, libraries := range config.WorkerLibs(in.Sources.StormHome) {
+	for _, libraries := range config.WorkerLibs(stormhome.Libraries(in.Sources.StormHome, in.Sources.StormVersion)) {
 		classpath = append(classpath, stormhome.Jars(libraries)...)
 	}
 	args := append([]string{

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/jarparts"
 	"github.com/gust-stream/gust/internal/format/stormversion"
@@ -114,7 +115,7 @@ func checkAdvisories(in Input) (findings []Finding) {
 	if !in.runs(config.DaemonNimbus | config.DaemonSupervisor) {
 		return nil
 	}
-	if home := in.Sources.StormHome; home != "" {
+	if home := command.Libraries(in.Sources); home != "" {
 		findings = judgeAdvisories(in.Sources.StormVersion, config.WorkerLibs(home), "STORM_HOME", filepath.Join(home, "lib"))
 	}
 	const key = config.SupervisorWorkerVersionClasspathMap

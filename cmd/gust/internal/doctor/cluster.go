@@ -140,12 +140,12 @@ func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool)
 	s.noteReplicas(&whole, in.Conf)
 	findings = []Finding{whole}
 	for _, n := range s.summary.Nimbuses {
-		findings = append(findings, s.judgeNimbus(n, in.Sources.StormVersion))
+		findings = append(findings, s.judgeNimbus(n, releaseFor(in.Sources, n.Version)))
 	}
 	for _, n := range slices.SortedFunc(slices.Values(s.summary.Supervisors), func(a, b *storm.SupervisorSummary) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.SupervisorID, b.SupervisorID))
 	}) {
-		findings = append(findings, judgeSupervisor(n, in.Sources.StormVersion))
+		findings = append(findings, judgeSupervisor(n, releaseFor(in.Sources, n.Version)))
 	}
 	findings = append(findings, s.judgeProblems()...)
 	for _, t := range s.topologies {

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -45,14 +45,16 @@ func Examine(ctx context.Context, in Input) Report {
 	if in.Daemons == 0 {
 		return examineClient(ctx, in)
 	}
-	java, noJava := stormhome.FindJava(ctx, in.Sources.StormVersion)
+	java, noJava := command.WorkerJava(ctx, in.Conf, in.Sources.StormVersion)
 	found := survey(ctx, in)
+	in, ofUnused := found.withoutUnusedReleases(ctx, in)
 	ofCluster, needsJava := found.judge(in, java.Major)
 	ofFields, state := found.checkFields(ctx, in)
 	report := NewReport(slices.Concat(
 		judgeKeys(in),
 		checkRuntime(in, java, noJava, needsJava),
 		checkReleases(ctx, in),
+		ofUnused,
 		checkDirectories(in),
 		checkSharedMemory(in),
 		checkLimits(),

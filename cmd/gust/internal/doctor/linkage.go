@@ -7,8 +7,10 @@ package doctor
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/linkage"
 	"github.com/gust-stream/gust/config"
@@ -19,7 +21,7 @@ import (
 // checkLinkage returns at most one finding, given the topology's JARs.
 func checkLinkage(t running, jars []string, in Input) []Finding {
 	chosen, _ := stormversion.Choose(in.Conf.Map(config.SupervisorWorkerVersionClasspathMap), in.Sources.StormVersion, t.summary.GetStormVersion())
-	dirs := append(config.WorkerLibs(in.Sources.StormHome), filepath.Join(in.Sources.StormHome, "extlib"))
+	dirs := append(config.WorkerLibs(command.Libraries(in.Sources)), filepath.Join(in.Sources.StormHome, "extlib"))
 	if chosen.Entry != "" {
 		dirs = filepath.SplitList(strings.ReplaceAll(chosen.Entry, "/*", ""))
 	}
@@ -27,7 +29,7 @@ func checkLinkage(t running, jars []string, in Input) []Finding {
 	for _, dir := range dirs {
 		stormJars = append(stormJars, stormhome.Jars(dir)...)
 	}
-	added, unread := addedJars(t.conf, chosen.Entry == "")
+	added, unread := addedJars(t.conf, chosen.Entry == "" || slices.Contains(stormhome.Releases(in.Sources.StormHome), chosen.Version))
 	missing := linkage.Check(stormJars, append(added, jars...), discovery.Classes(t.system))
 	if len(missing) == 0 {
 		return nil

@@ -17,10 +17,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
-	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/sys/room"
 )
 
@@ -39,7 +39,7 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 	} else if dir == "" {
 		home.Verdict, home.Detail = lacking, "there is none, so only components in Python, Go and the like can run here"
 		home.Action = "Run \"gust storm-home\", or name your Apache Storm installation with STORM_HOME."
-	} else if err := stormhome.CheckFully(dir); err != nil {
+	} else if err := stormhome.CheckFully(command.Libraries(in.Sources)); err != nil {
 		home = fromError("Storm home", Blocks, err)
 	}
 	for _, warning := range in.Sources.Warnings {
@@ -60,10 +60,6 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 	if dir != "" && !stormhome.CanCallNimbus(in.Sources.StormVersion, java.Major) {
 		runs.note(Blocks, "on this Java, a Storm before 2.8.1 cannot call Nimbus, so it cannot submit a topology",
 			"Use Storm 2.8.1 or newer, or set JAVA_HOME to Java 21.")
-	}
-	if thriftauth.Authenticates(in.Conf, thriftauth.Nimbus) && !stormhome.CanLogIn(in.Sources.StormVersion, java.Major) {
-		runs.note(Blocks, "on this Java, the workers of a Storm before 2.8.6 cannot log in, so their heartbeats fail",
-			"Use Storm 2.8.6 or newer, or set JAVA_HOME to Java 21.")
 	}
 	return []Finding{home, runs}
 }

@@ -5,16 +5,14 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
-	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 // checkReleases reports whether this machine has the JARs and the Java of each further release.
@@ -35,17 +33,17 @@ func checkReleases(ctx context.Context, in Input) []Finding {
 			f.Action = fmt.Sprintf("Install that release here, or correct its entry in %s.", config.SupervisorWorkerVersionClasspathMap)
 		}
 		if in.runs(config.DaemonSupervisor) {
-			noteJava(ctx, &f, version, cmp.Or(stormversion.OfLine(in.Conf.Map(config.GustWorkerJavaHomeMap), version), os.Getenv("JAVA_HOME")))
+			noteJava(ctx, &f, in.Conf, version)
 		}
 		findings = append(findings, f)
 	}
 	return findings
 }
 
-// noteJava adds to a finding that the Java in a directory cannot run a release.
-func noteJava(ctx context.Context, f *Finding, version, javaHome string) {
+// noteJava adds to a finding that the workers of a release cannot run on their Java.
+func noteJava(ctx context.Context, f *Finding, conf config.Conf, version string) {
 	action := fmt.Sprintf("Name a suitable Java for this release in %s.", config.GustWorkerJavaHomeMap)
-	java, err := stormhome.JavaIn(ctx, javaHome, version)
+	java, err := command.WorkerJava(ctx, conf, version)
 	if err != nil {
 		f.note(Blocks, fromError("", Blocks, err).Detail, action)
 	} else if stormversion.Parse(version).Before(2, 0) && java.Major > 11 {

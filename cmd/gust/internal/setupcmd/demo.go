@@ -171,7 +171,7 @@ func provideHome(cmd *cobra.Command, d *daemoncmd.DaemonSettings, builtIn bool) 
 		if err == nil && builtIn && java.Major != 0 && java.Major < 11 {
 			err = fmt.Errorf("%s is Java %d, which is too old for the demo; install Java 11 or newer, or set JAVA_HOME to one", java.Path, java.Major)
 		}
-		return cmp.Or(stormhome.CheckFully(sources.StormHome), err)
+		return cmp.Or(stormhome.CheckFully(command.Libraries(sources)), err)
 	}
 	home, err := installHome(cmd, stormhome.Request{})
 	if err != nil {

@@ -29,8 +29,8 @@ uses. You do not need it if Apache Storm is installed.
 
 The home is created as gust/storm/VERSION in $XDG_DATA_HOME or ~/.local/share, where all commands
 find it, and VERSION becomes your default. Without VERSION, the command uses your default, or else
-` + command.ReferenceStorm + `. It is safe to run it again: it repairs missing or damaged JARs and changes
-nothing else.`,
+` + command.ReferenceStorm + `, or ` + stormhome.Storm2 + ` if your Java is older than 25. It is safe to run it again: it repairs
+missing or damaged JARs and changes nothing else.`,
 		Example: "  gust storm-home\n  gust storm-home 2.6.4\n  sudo gust storm-home --dir /usr/share/gust/storm   # for all users",
 		Args:    command.Usage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -75,10 +75,12 @@ func installHome(cmd *cobra.Command, request stormhome.Request) (installedHome, 
 		if data, err = stormhome.DataDir(); err != nil {
 			return installedHome{}, fmt.Errorf("%w; set one of them, or run \"gust storm-home --dir DIR\"", err)
 		}
-		request.Version = cmp.Or(request.Version, stormhome.DefaultVersion(data), command.ReferenceStorm)
-		request.Dir = stormhome.InDataDir(data, request.Version)
+		request.Version = cmp.Or(request.Version, stormhome.DefaultVersion(data))
 	}
-	request.Version = cmp.Or(request.Version, command.ReferenceStorm)
+	if request.Version == "" {
+		request.Version = defaultVersion(cmd, request.Dir)
+	}
+	request.Dir = cmp.Or(request.Dir, stormhome.InDataDir(data, request.Version))
 	dir, err := filepath.Abs(request.Dir)
 	if err != nil {
 		return installedHome{}, err
@@ -88,6 +90,19 @@ func installHome(cmd *cobra.Command, request stormhome.Request) (installedHome, 
 		err = stormhome.SetDefault(data, request.Version)
 	}
 	return installedHome{Dir: dir, Version: request.Version, Outcome: outcome}, err
+}
+
+// defaultVersion returns the release of the home in a directory, so that a repair does not change it. For a new home, it returns the
+// newest that this machine's Java can run.
+func defaultVersion(cmd *cobra.Command, dir string) string {
+	if present := stormhome.Release(dir); dir != "" && stormhome.CheckVersion(present) == nil {
+		return present
+	}
+	version, why := stormhome.NewestForJava(cmd.Context(), command.ReferenceStorm, stormhome.Storm2)
+	if why != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Taking Storm %s, because %s.\n", version, why)
+	}
+	return version
 }
 
 func (h installedHome) describe(used stormhome.Home) string {

@@ -5,11 +5,13 @@
 package stormcmd
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,9 +22,10 @@ import (
 )
 
 // clientClasspath is the class path of Storm's client: the JARs of the home in a fixed order, then extra.
-func clientClasspath(home string, extra ...string) string {
+func clientClasspath(sources config.Sources, extra ...string) string {
+	home := sources.StormHome
 	var path []string
-	for _, dir := range slices.Concat([]string{home}, config.WorkerLibs(home), []string{filepath.Join(home, "extlib")}) {
+	for _, dir := range slices.Concat([]string{home}, config.WorkerLibs(command.Libraries(sources)), []string{filepath.Join(home, "extlib")}) {
 		jars, err := filepath.Glob(filepath.Join(dir, "*.jar"))
 		if err == nil { // else the pattern is bad, and a directory with brackets in its name has no JARs for us
 			path = append(path, jars...)
@@ -40,7 +43,9 @@ func newClasspath() *cobra.Command {
 		Use:     "classpath",
 		Short:   "Print the class path of Storm's client",
 		Example: "  java -cp \"$(storm classpath):app.jar\" com.example.WordCount",
-	}, func(home string) ([]string, error) { return filepath.SplitList(clientClasspath(home)), nil })
+	}, func(sources config.Sources) ([]string, error) {
+		return filepath.SplitList(clientClasspath(sources)), nil
+	})
 }
 
 func newServerClasspath() *cobra.Command {
@@ -48,23 +53,30 @@ func newServerClasspath() *cobra.Command {
 		Use:     "server_classpath",
 		Short:   "Print the class path of Storm's Java daemons, which includes storm-server",
 		Example: "  javac -cp \"$(storm server_classpath)\" LocalTest.java",
-	}, func(home string) ([]string, error) { return stormhome.ServerClasspath(home, true) })
+	}, func(sources config.Sources) ([]string, error) {
+		return stormhome.ServerClasspath(sources.StormHome, sources.StormVersion, true)
+	})
 }
 
+// askTimeout is how long a command that prints a class path waits for the cluster's default release. It also works without a cluster.
+const askTimeout = 3 * time.Second
+
 // classpathCommand completes a command that prints a class path of the Storm home.
-func classpathCommand(cmd *cobra.Command, classpath func(home string) ([]string, error)) *cobra.Command {
+func classpathCommand(cmd *cobra.Command, classpath func(config.Sources) ([]string, error)) *cobra.Command {
 	var s command.Settings
 	s.RegisterWithJSON(cmd)
 	cmd.Args = command.Usage(cobra.NoArgs)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		_, sources, err := s.Load()
+		asking, cancel := context.WithTimeout(cmd.Context(), askTimeout)
+		defer cancel()
+		_, sources, _, err := s.LoadClient(asking, command.DialNimbus)
 		if err != nil {
 			return err
 		}
 		if err := command.NeedHome(sources); err != nil {
 			return err
 		}
-		path, err := classpath(sources.StormHome)
+		path, err := classpath(sources)
 		if err != nil {
 			return err
 		}
@@ -96,6 +108,12 @@ func NewVersion() *cobra.Command {
 			storm := fmt.Sprintf("Storm %s (%s)", sources.StormVersion, sources.StormHome)
 			if err := command.NeedHome(sources); err != nil {
 				storm = fmt.Sprintf("Storm %s by gust's own table; %v", sources.StormVersion, err)
+			}
+			if releases := stormhome.Releases(sources.StormHome); releases != nil {
+				storm += "\nThis home has Storm " + strings.Join(releases, " and ") + ". A submit uses the cluster's default."
+			}
+			if s.Older != "" {
+				storm += "\n" + s.Older + "."
 			}
 			about := fmt.Sprintf("gust %s\n%s\n", gust, storm)
 			if cmd.Parent().Name() == "storm" {

@@ -31,6 +31,7 @@ import (
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/topology"
 )
 
 // JarLine is a parsed command line of "storm jar" or "storm local".
@@ -46,6 +47,8 @@ type JarLine struct {
 	provider   string   // the JAR of the state provider, while run has written it
 	ConfDir    string   // in place of the one that the conf was read from; "" keeps that
 	Quiet      bool     // what the JVM prints is shown only when it fails
+
+	followsDefault bool // the user has not chosen the release of Storm
 }
 
 const localCluster = "org.apache.storm.LocalCluster"
@@ -143,11 +146,8 @@ func (l *JarLine) Run(ctx context.Context) error {
 	if l.ifChanged {
 		l.Options = append(l.Options, config.GustTopologyUpdate+"=true")
 	}
-	conf, sources, err := l.Load()
+	conf, sources, err := l.loadRelease(ctx)
 	if err != nil {
-		return err
-	}
-	if err := command.NeedJava(ctx, sources); err != nil {
 		return err
 	}
 	if l.ConfDir != "" {
@@ -169,6 +169,22 @@ func (l *JarLine) Run(ctx context.Context) error {
 		return l.runUpdate(ctx, conf, sources)
 	}
 	return l.runMain(ctx, conf, sources)
+}
+
+// loadRelease reads the conf with the release of Storm that the main class is to run on.
+func (l *JarLine) loadRelease(ctx context.Context) (config.Conf, config.Sources, error) {
+	var dial command.Dialer
+	if l.Class != localCluster {
+		dial = func(ctx context.Context, conf config.Conf) (*leader.Nimbus, error) {
+			return command.AwaitNimbus(ctx, conf, time.Minute)
+		}
+	}
+	conf, sources, followsDefault, err := l.LoadClient(ctx, dial)
+	if err != nil {
+		return nil, sources, err
+	}
+	l.followsDefault = followsDefault && dial != nil
+	return conf, sources, command.NeedJava(ctx, sources)
 }
 
 func (l *JarLine) runMain(ctx context.Context, conf config.Conf, sources config.Sources) error {
@@ -217,7 +233,7 @@ func (l *JarLine) warnOfLinkage(classPath string, sources config.Sources) {
 		}
 		if entry != l.Jar && strings.HasPrefix(filepath.Base(entry), "storm-") {
 			ofStorm = append(ofStorm, jars...)
-		} else if !slices.Contains(config.WorkerLibs(sources.StormHome), filepath.Dir(entry)) {
+		} else if !slices.Contains(config.WorkerLibs(command.Libraries(sources)), filepath.Dir(entry)) {
 			own = append(own, jars...)
 		}
 	}
@@ -280,6 +296,9 @@ func (l *JarLine) command(ctx context.Context, conf config.Conf, sources config.
 		return nil, command.UsageError{Err: err}
 	}
 	termtext.PrintWarnings(os.Stderr, config.TopologyWarnings(overrides))
+	if l.followsDefault {
+		overrides = config.Merge(overrides, config.Conf{config.GustStormVersion: topology.DefaultStorm})
+	}
 	options, err := config.StormOptions(overrides)
 	if err != nil {
 		return nil, err
@@ -318,9 +337,9 @@ func kerberosOptions(conf config.Conf) []string {
 // classpath resolves the artifacts. It returns the class path, and the JSON object that tells StormSubmitter which artifacts to upload.
 func (l *JarLine) classpath(ctx context.Context, conf config.Conf, sources config.Sources) (path, dependencies string, err error) {
 	home := sources.StormHome
-	entries := filepath.SplitList(clientClasspath(home))
+	entries := filepath.SplitList(clientClasspath(sources))
 	if l.server {
-		if entries, err = stormhome.ServerClasspath(home, false); err != nil {
+		if entries, err = stormhome.ServerClasspath(home, sources.StormVersion, false); err != nil {
 			return "", "", err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 
+	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/javacompat"
 )
@@ -18,7 +19,7 @@ import (
 // printStormVersion prints what Storm's class VersionInfo does.
 func printStormVersion(out io.Writer, sources config.Sources) error {
 	const unknown = "Unknown"
-	info := versionInfo(sources.StormHome)
+	info := versionInfo(command.Libraries(sources))
 	_, err := fmt.Fprintf(out, "Storm %s\nBranch %s\nFrom source with checksum %s\n",
 		sources.StormVersion, cmp.Or(info["branch"], unknown), cmp.Or(info["srcChecksum"], unknown))
 	return err
