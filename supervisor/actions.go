@@ -250,9 +250,7 @@ func (p *port) freshCommand(topology *localizer.Topology, a *storm.LocalAssignme
 	if err != nil {
 		return container.Command{}, err
 	}
-	if program != "" && runsOnGoOnly(topology) {
-		p.goOnly.Store(topology.ID)
-	}
+	p.notePeering(topology)
 	if topology, err = p.cfg.withPython(topology); err != nil {
 		return container.Command{}, err
 	}

@@ -44,8 +44,8 @@ type port struct {
 	log     *zap.Logger
 
 	groups *cgroup.Manager // nil without resource limits
-	// goOnly is the id of the last topology without Java workers for which the port has launched a worker.
-	goOnly atomic.Value
+	// last describes the topology of the last worker that the port has launched or adopted. It is nil before the first.
+	last atomic.Pointer[peering]
 
 	othersEnd    func(topologyID string, own int) bool
 	awaitPeers   func(context.Context, endingQuestion)

@@ -125,6 +125,7 @@ func (p *port) adopt(w *container.Worker, a *storm.LocalAssignment, topology *lo
 		p.board.setBeat(p.number, &beat.LSWorkerHeartbeat)
 	}
 	p.files[a.TopologyID] = &files{topology: topology}
+	p.notePeering(topology)
 	p.step(slot.Adopted{Assignment: a, Limits: p.cfg.limits(topology, a), Beating: beat != nil})
 	r.seq = p.machine.Worker()
 	p.alive[r.seq] = r

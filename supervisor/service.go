@@ -17,7 +17,10 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/znode"
+	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
 )
@@ -37,21 +40,36 @@ func (v *service) SendSupervisorAssignments(_ context.Context, assignments *stor
 	return nil
 }
 
+// peering says how the workers of a topology address each other.
+type peering struct {
+	topologyID string
+	// goOnly is set if it has no Java workers, and checksNames if those look for each other's hosts in their certificates.
+	goOnly, checksNames bool
+}
+
+// notePeering is called for each worker that the port launches or adopts.
+func (p *port) notePeering(t *localizer.Topology) {
+	cmd := p.command(container.Command{Topology: container.Topology(*t)})
+	p.last.Store(&peering{topologyID: t.ID, goOnly: t.Conf.Has(config.GustTopologyEngines) && runsOnGoOnly(t), checksNames: cmd.ChecksHostNames()})
+}
+
 // GetLocalAssignmentForStorm tells a worker where its topology runs. A worker that gets an exception reads the cluster
 // state instead, so this method need not.
 func (v *service) GetLocalAssignmentForStorm(ctx context.Context, id string) (*storm.Assignment, error) {
 	v.s.mu.Lock()
 	a := v.s.assignments[id]
-	goOnly := false
+	var peers peering
 	for _, p := range v.s.ports {
-		goOnly = goOnly || p.goOnly.Load() == id
+		if last := p.last.Load(); last != nil && last.topologyID == id {
+			peers = *last
+		}
 	}
 	v.s.mu.Unlock()
 	switch {
-	case a != nil && goOnly: // The workers of a dataflow name each other by their nodes.
+	case a != nil && peers.goOnly: // The workers of a dataflow name each other by their nodes.
 		return a, nil
 	case a != nil:
-		return v.s.peerNames.Pin(ctx, a, v.s.id), nil
+		return v.s.peerNames.Pin(ctx, a, v.s.id, peers.checksNames), nil
 	}
 	text := fmt.Sprintf("No local assignment assigned for storm: %s for node: %s", id, v.s.cfg.Hostname)
 	return nil, &storm.NotAliveException{Msg: text}

@@ -77,7 +77,7 @@ func TestAPeerWithANewAddressIsANewNode(t *testing.T) {
 	expect := func(when, node, host string, lookups int) {
 		t.Helper()
 		now = now.Add(resolveEvery)
-		pinned := peers.Pin(t.Context(), a, "self")
+		pinned := peers.Pin(t.Context(), a, "self", false)
 		got := pinned.ExecutorNodePort[storm.ExecutorID{2, 2}].Node
 		if got != node || pinned.NodeHost[got] != host || dns.lookups != lookups {
 			t.Errorf("%s, the peer is %s on %s after %d lookups, want %s on %s after %d", when, got, pinned.NodeHost[got], dns.lookups, node, host, lookups)
@@ -108,7 +108,7 @@ func TestAGatewayIsRenamedOnlyAfterItHasMoved(t *testing.T) {
 	for _, step := range [][2]string{{"192.0.2.1", "site:us"}, {"192.0.2.2", "site:us@192.0.2.2"}} {
 		dns.hosts["gateway"] = step[0]
 		now = now.Add(resolveEvery)
-		if hosts := peers.Pin(t.Context(), a, "self").NodeHost; hosts[step[1]] == "" {
+		if hosts := peers.Pin(t.Context(), a, "self", false).NodeHost; hosts[step[1]] == "" {
 			t.Errorf("at %s, the hosts are %v", step[0], hosts)
 		}
 	}
@@ -121,12 +121,15 @@ func TestAPeerIsANewNodeOnceItsNameIsCorrected(t *testing.T) {
 		now := time.Now()
 		peers := &Peers{Lookup: dns.lookup, Now: func() time.Time { return now }}
 		a := &storm.Assignment{NodeHost: map[string]string{"other": "peer"}}
-		if hosts := peers.Pin(t.Context(), a, "self").NodeHost; hosts["other"] != "peer" {
+		if hosts := peers.Pin(t.Context(), a, "self", false).NodeHost; hosts["other"] != "peer" {
 			t.Errorf("with %s, the hosts are %v", name, hosts)
 		}
 		dns.hosts["peer"] = "192.0.2.2"
 		now = now.Add(refreshEvery)
-		if hosts := peers.Pin(t.Context(), a, "self").NodeHost; hosts["other@192.0.2.2"] != "192.0.2.2" {
+		if hosts := peers.Pin(t.Context(), a, "self", true).NodeHost; hosts["other@192.0.2.2"] != "peer" {
+			t.Errorf("workers that check names get the hosts %v, want the name under the new id", hosts)
+		}
+		if hosts := peers.Pin(t.Context(), a, "self", false).NodeHost; hosts["other@192.0.2.2"] != "192.0.2.2" {
 			t.Errorf("after %s, the hosts are %v", name, hosts)
 		}
 	}

@@ -12,5 +12,8 @@
 //
 // A node also gets such an id once the name service has given another answer for its name, as after the correction of a stale entry.
 //
+// Workers that check the names in each other's certificates get the new id with the name as its host. They resolve the name again, and
+// their JVMs do not cache the answers.
+//
 // Go workers read the assignment from the cluster state. They resolve a name for each attempt, and use internal/netio/moved.
 package addresses

@@ -48,8 +48,8 @@ type resolved struct {
 }
 
 // Pin returns an assignment for the workers of the supervisor self. It renames the other nodes that have a noted address, and those whose
-// name has changed its address.
-func (p *Peers) Pin(ctx context.Context, a *storm.Assignment, self string) *storm.Assignment {
+// name has changed its address. With keepNames, their hosts stay names, because the workers look for them in each other's certificates.
+func (p *Peers) Pin(ctx context.Context, a *storm.Assignment, self string, keepNames bool) *storm.Assignment {
 	noted := cluster.Addresses(a)
 	addresses := map[string]string{}
 	for node, r := range p.resolveAll(ctx, a, self) {
@@ -62,7 +62,7 @@ func (p *Peers) Pin(ctx context.Context, a *storm.Assignment, self string) *stor
 	if len(addresses) == 0 {
 		return a
 	}
-	return renamed(a, addresses)
+	return renamed(a, addresses, keepNames)
 }
 
 // Locate returns the addresses of the nodes of an assignment other than self. That of a name that does not exist is invalid. A node is
@@ -153,8 +153,8 @@ func choose(found []netip.Addr, noted string, last netip.Addr) netip.Addr {
 	return found[0]
 }
 
-// renamed returns a copy of an assignment in which each node of addresses is "ID@ADDRESS", with the address as its host.
-func renamed(a *storm.Assignment, addresses map[string]string) *storm.Assignment {
+// renamed returns a copy of an assignment in which each node of addresses is "ID@ADDRESS", with the address as its host unless keepNames is set.
+func renamed(a *storm.Assignment, addresses map[string]string, keepNames bool) *storm.Assignment {
 	rename := func(node string) string {
 		if address, ok := addresses[node]; ok {
 			return node + "@" + address
@@ -166,6 +166,9 @@ func renamed(a *storm.Assignment, addresses map[string]string) *storm.Assignment
 	for node, address := range addresses {
 		delete(next.NodeHost, node)
 		next.NodeHost[rename(node)] = address
+		if keepNames {
+			next.NodeHost[rename(node)] = a.NodeHost[node]
+		}
 	}
 	next.ExecutorNodePort = maps.Clone(a.ExecutorNodePort)
 	for executor, at := range a.ExecutorNodePort {
