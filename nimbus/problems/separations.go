@@ -5,6 +5,7 @@
 package problems
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -18,6 +19,8 @@ const separationLasts = 15 * time.Second
 type Separation struct {
 	Topology, Leaves, Stays string
 	Since, Seen             time.Time
+	// UnconnectedPort is set if the workers on Leaves reach the worker on that port of Stays, but have never kept a connection to it.
+	UnconnectedPort int64
 }
 
 // separations reports each separation, and enters it in waited, because its symptoms are those of commits that wait.
@@ -35,6 +38,12 @@ func (l check) separations(waited map[string]time.Time) {
 				"and the address that each has for the other's name",
 		}
 		switch {
+		case s.UnconnectedPort != 0:
+			p.Severity = monitor.Critical
+			p.What = fmt.Sprintf("the workers on %s have never connected to the worker on %s:%d", s.Leaves, s.Stays, s.UnconnectedPort)
+			p.Why = "both ends run, but each connection ends at once, and a worker starts no spout or bolt until it has all its connections"
+			p.Advice = "read worker.log on " + s.Leaves + " for the cause; with TLS, the certificate on " + s.Stays +
+				" must be valid, trusted, and issued for that name"
 		case l.Now.Sub(s.Seen) > separationLasts:
 			p.Severity = monitor.Notice
 			p.What = "the workers on " + s.Leaves + " and " + s.Stays + " could not reach each other"

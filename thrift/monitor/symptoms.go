@@ -73,6 +73,8 @@ type WorkerLink struct {
 	WaitMillis int64  `json:"waitMillis"`
 	// RefusedPort is set, and WaitMillis is not, if connections to the worker on that port fail at once.
 	RefusedPort int64 `json:"refusedPort,omitempty"`
+	// UnconnectedPort is set in their place if no connection to the worker on that port has ever lasted. That may be on the same supervisor.
+	UnconnectedPort int64 `json:"unconnectedPort,omitempty"`
 }
 
 func symptomsCall() extension.Method[Symptoms, struct{}] {

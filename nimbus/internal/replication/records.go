@@ -57,6 +57,8 @@ type recordSet struct {
 	departures  map[string]model.Departure
 	// refusedSince holds since when each refusal has concerned a worker that runs.
 	refusedSince map[refusal]time.Time
+	// unconnectedSince is the same for a worker to which a supervisor has never had a lasting connection.
+	unconnectedSince map[refusal]time.Time
 	// heldUp has the value of problems.Sick.HeldUp for each case.
 	heldUp map[sickness.Subject]map[string]time.Time
 	// absences has the last absence of each state's primary.

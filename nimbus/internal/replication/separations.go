@@ -33,6 +33,11 @@ func (rc *Controller) separate(s *recordSet, reports map[string]monitor.Symptoms
 			Leaves: cmp.Or(rc.Model.HostOf(x.Leaves), x.Leaves), Stays: cmp.Or(rc.Model.HostOf(x.Stays), x.Stays),
 		})
 	}
+	for _, x := range rc.unconnected(s, reports, now) {
+		if !slices.ContainsFunc(list, func(other problems.Separation) bool { return other.Topology == x.Topology }) {
+			list = append(list, x)
+		}
+	}
 	s.departures = departures
 	rc.separations.Store(&list)
 }
@@ -48,6 +53,9 @@ func (rc *Controller) stuckLinks(s *recordSet, reports map[string]monitor.Sympto
 	refusedSince := map[refusal]time.Time{}
 	for node, report := range reports {
 		for _, l := range report.Workers {
+			if l.UnconnectedPort != 0 {
+				continue
+			}
 			t := rc.Model.ByID(l.Topology)
 			if t == nil || node == l.Supervisor || !rc.worksOn(t, node, now) || !rc.worksOn(t, l.Supervisor, now) {
 				continue

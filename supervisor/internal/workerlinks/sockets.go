@@ -19,8 +19,9 @@ const (
 	stateSynSent     = "02"
 )
 
-// These are the indexes of the columns "rem_address", "st" and "retrnsmt".
+// These are the indexes of the columns "local_address", "rem_address", "st" and "retrnsmt".
 const (
+	localColumn    = 1
 	remoteColumn   = 2
 	stateColumn    = 3
 	timeoutsColumn = 6
@@ -28,8 +29,8 @@ const (
 
 // socket is a connection, or an attempt to make one.
 type socket struct {
-	remote      netip.AddrPort
-	established bool
+	local, remote netip.AddrPort
+	established   bool
 	// timeouts counts the retransmissions since the last answer.
 	timeouts uint64
 }
@@ -62,10 +63,11 @@ func parseSockets(table string) (sockets []socket) {
 		if state != stateEstablished && state != stateSynSent {
 			continue
 		}
+		local, _ := parseAddress(cells[localColumn]) // It has the same form as the other.
 		remote, ok := parseAddress(cells[remoteColumn])
 		timeouts, err := strconv.ParseUint(cells[timeoutsColumn], 16, 32)
 		if ok && err == nil {
-			sockets = append(sockets, socket{remote: remote, established: state == stateEstablished, timeouts: timeouts})
+			sockets = append(sockets, socket{local: local, remote: remote, established: state == stateEstablished, timeouts: timeouts})
 		}
 	}
 	return sockets

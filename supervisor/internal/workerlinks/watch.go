@@ -29,6 +29,7 @@ type Watch struct {
 	stuck    map[netip.AddrPort]stall
 	refusals refusals
 	nameless []monitor.WorkerLink
+	contacts firstContacts
 }
 
 // Locate returns a new map with the addresses that this machine has for the other nodes of an assignment. That of a name that does not
@@ -49,10 +50,11 @@ func (w *Watch) Stuck(ctx context.Context, assignments map[string]*storm.Assignm
 		workers, nameless := remoteWorkers(assignments, locate)
 		w.nameless = nameless
 		var sockets []socket
-		if len(workers) > 0 {
+		if waiting := w.contacts.await(assignments, now); waiting || len(workers) > 0 {
 			sockets = readSockets()
 		}
 		w.update(workers, sockets, now)
+		w.contacts.update(workers, sockets)
 		var due []netip.AddrPort
 		w.refusals, due = w.refusals.next(workers, sockets)
 		w.refusals.try(ctx, due)
@@ -86,7 +88,7 @@ func (w *Watch) update(workers map[netip.AddrPort]remoteWorker, sockets []socket
 	w.stuck = stuck
 }
 
-// links returns the longest wait of each topology for each supervisor, the longest first, and then the refusals.
+// links returns the longest wait of each topology for each supervisor, the longest first, and then the other faults.
 func (w *Watch) links() []monitor.WorkerLink {
 	waits := map[remoteWorker]monitor.WorkerLink{}
 	for _, s := range w.stuck {
@@ -94,7 +96,7 @@ func (w *Watch) links() []monitor.WorkerLink {
 		waits[s.worker] = monitor.WorkerLink{Topology: s.worker.topology, Supervisor: s.worker.supervisor, WaitMillis: wait}
 	}
 	links := slices.SortedFunc(maps.Values(waits), func(a, b monitor.WorkerLink) int { return cmp.Compare(b.WaitMillis, a.WaitMillis) })
-	links = slices.Concat(links, w.refusals.links(), w.nameless)
+	links = slices.Concat(links, w.refusals.links(), w.nameless, w.contacts.links(w.lookedAt))
 	return links[:min(len(links), monitor.MaxWorkerLinks)]
 }
 

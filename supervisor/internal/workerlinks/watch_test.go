@@ -27,7 +27,7 @@ func TestTheKernelsTableHasAConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	want := socket{remote: netip.MustParseAddrPort(listener.Addr().String()), established: true}
+	want := socket{local: netip.MustParseAddrPort(conn.LocalAddr().String()), remote: netip.MustParseAddrPort(listener.Addr().String()), established: true}
 	if found := slices.Contains(readSockets(), want); found != (runtime.GOOS == "linux") {
 		t.Errorf("%+v is in the table: %t", want, found)
 	}
@@ -57,14 +57,14 @@ func TestALinkIsStuckUntilItAnswers(t *testing.T) {
 	now := time.Unix(100, 0)
 	for i, step := range []struct{ table, want string }{
 		{line(worker, "01", 1) + line(otherPort, "01", 9) + line(worker, "04", 9) + line("02:", "01", 9), "[]"},
-		{line(worker, "01", 3), "[{t other 0 0}]"},
-		{line(ofJava, "01", 5) + line(worker, "01", 0), "[{t other 2000 0}]"},
-		{"", "[{t other 2000 0}]"},
-		{line(worker, "02", 1), "[{t other 6000 0}]"},
+		{line(worker, "01", 3), "[{t other 0 0 0}]"},
+		{line(ofJava, "01", 5) + line(worker, "01", 0), "[{t other 2000 0 0}]"},
+		{"", "[{t other 2000 0 0}]"},
+		{line(worker, "02", 1), "[{t other 6000 0 0}]"},
 		{line(worker, "01", 0), "[]"},
-		{line(worker, "02", 1), "[{t other 0 0}]"},
-		{"", "[{t other 0 0}]"},
-		{"", "[{t other 0 0}]"},
+		{line(worker, "02", 1), "[{t other 0 0 0}]"},
+		{"", "[{t other 0 0 0}]"},
+		{"", "[{t other 0 0 0}]"},
 		{"", "[]"},
 	} {
 		now = now.Add(2 * time.Second)
@@ -103,4 +103,43 @@ func TestARefusalIsReportedUntilAConnectionSucceeds(t *testing.T) {
 	look(1, 1)
 	look(1, 1)
 	look(0, 0, connected)
+}
+
+func TestAWorkerIsUnconnectedUntilAConnectionLasts(t *testing.T) {
+	t.Parallel()
+	at := func(node string, port int64) *storm.NodeInfo { return &storm.NodeInfo{Node: node, Port: []int64{port}} }
+	assignments := map[string]*storm.Assignment{
+		"t":     {ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: at("self", 6700), {2, 2}: at("other", 6700)}},
+		"alone": {ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: at("self", 6701), {2, 2}: at("self", 6701)}},
+	}
+	workers := map[netip.AddrPort]remoteWorker{netip.MustParseAddrPort("10.0.0.2:6700"): {"t", "other"}}
+	to := func(remote string, from uint16) socket {
+		return socket{local: netip.AddrPortFrom(netip.MustParseAddr("10.0.0.1"), from), remote: netip.MustParseAddrPort(remote), established: true}
+	}
+	nimbus := to("10.0.0.9:6627", 1)
+	var f firstContacts
+	now := time.Unix(100, 0)
+	for i, step := range []struct {
+		sockets []socket
+		want    []string
+	}{
+		{[]socket{nimbus, to("10.0.0.2:6700", 2)}, nil},
+		{[]socket{nimbus, to("10.0.0.2:6700", 3), to("10.0.0.1:6700", 4)}, []string{"other", "self"}},
+		{nil, nil},
+		{[]socket{nimbus, to("10.0.0.1:6700", 4)}, []string{"other", "self"}},
+		{[]socket{nimbus, to("10.0.0.1:6700", 4), to("10.0.0.2:6700", 5)}, []string{"other"}},
+		{[]socket{nimbus, to("10.0.0.2:6700", 5)}, nil},
+		{[]socket{nimbus}, nil},
+	} {
+		now = now.Add(connectsWithin)
+		f.await(assignments, now)
+		f.update(workers, step.sockets)
+		var got []string
+		for _, link := range f.links(now) {
+			got = append(got, link.Supervisor)
+		}
+		if slices.Sort(got); !slices.Equal(got, step.want) {
+			t.Fatalf("at step %d, the workers on %v are unconnected, want %v", i, got, step.want)
+		}
+	}
 }
