@@ -22,7 +22,7 @@ const (
 	maxDepth = 50
 )
 
-// IsTOML reports whether a file is taken for a pyproject.toml, by its name.
+// IsTOML reports whether a file is taken for a pyproject.toml or a pylock.toml, by its name.
 func IsTOML(file string) bool { return strings.EqualFold(filepath.Ext(file), ".toml") }
 
 // Read collects a requirements file and the local files that it names.
@@ -149,6 +149,9 @@ func (r reader) locate(reference, file string) (string, bool) {
 func (r reader) include(file string, chain []string) (string, error) {
 	if slices.Contains(chain, file) {
 		return "", fmt.Errorf("%s includes itself", file)
+	}
+	if IsTOML(file) {
+		return "", fmt.Errorf("%s cannot be included in a requirements file; name it in gust.python.dependencies instead", file)
 	}
 	if len(chain) > maxDepth {
 		return "", fmt.Errorf("files are included more than %d levels deep", maxDepth)

@@ -68,7 +68,7 @@ func (s *Source) ReadPython(ctx context.Context) (*Topology, error) {
 
 // hintAtPython warns of dependencies beside the topology's file that its conf does not name.
 func (d *Topology) hintAtPython(dir string) {
-	for _, name := range []string{"requirements.txt", "pyproject.toml"} {
+	for _, name := range []string{"requirements.txt", "pylock.toml", "pyproject.toml"} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			continue
 		}
@@ -85,6 +85,13 @@ func isLock(file string) bool {
 }
 
 func readDependencies(file string) (*pyenv.Bundle, error) {
+	if isPylock(file) {
+		requirements, err := readPylock(file)
+		if err != nil {
+			return nil, err
+		}
+		return pyenv.Parse(file, strings.Join(requirements, "\n"))
+	}
 	if !isLock(file) && !pyenv.IsTOML(file) {
 		return pyenv.Read(file)
 	}

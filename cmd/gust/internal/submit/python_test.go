@@ -37,6 +37,8 @@ func TestPythonDependencies(t *testing.T) {
 			packed: "a>=1.2,<2\nb>=0.2.3,<0.3\nc>=1.2.3,<1.3\nd\ne==1.*\nf>=1,!=1.5,<2\n" +
 				`g[x,y]>=0,<1 ; python_version >= "3.9" and python_version < "3.10" and sys_platform == "linux"` + "\n",
 		},
+		{file: "requirements.txt", text: "-r pylock.toml", key: "requirements.txt", says: "pylock.toml cannot be included"},
+		{file: "pylock.toml", text: "lock-version = '1.0'\npackages = []", key: "pylock.toml"},
 		{file: "uv.lock", text: "version = 1", key: "uv.lock", says: "pyproject.toml"},
 		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv.sources]\na = {path = 'x'}", key: "pyproject.toml", says: "names sources"},
 		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[[tool.pdm.source]]\nname = 'x'", key: "pyproject.toml", says: "names sources"},
