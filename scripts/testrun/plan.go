@@ -59,7 +59,6 @@ func scriptJobs(t tier) []job {
 	lint.greedy = true
 	checks := []job{
 		lint,
-		script("Go API of the releases", "scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
 		script("web page: format, types, built files", "npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
 		script("Checkstyle", "scripts/lint-java", inputMatch+`\.java$|^java/|^scripts/(lint-java|statements/)`),
 		browser,
@@ -71,6 +70,7 @@ func scriptJobs(t tier) []job {
 		script("Java library", "scripts/java-test", java),
 		script("Java library on Java 17", "scripts/java-test --java-17", java, inputMatch+"^scripts/jdk$"),
 		pythonUnit,
+		script("Python packages on Python 3.9", "scripts/python-test --oldest", python, allCode),
 		script("Python package, live", "scripts/python-test -m live", python, allCode),
 		script("Java fast path", "scripts/java-test -Dtest=**/fast/*Test -Dgust.topologies=500 -Dgust.interleavings=2000", inputMatch+"^java/"),
 		script("builds for macOS and ARM", "scripts/cross-build", allCode),

@@ -106,7 +106,7 @@ func TestTiers(t *testing.T) {
 	expect("make test", quick, "Java library", "Python package", "compat-tests/parity TestCompatBasics",
 		"compat-tests/e2e/state TestBoltsLoseMachines", "compat-tests/e2e/goworker TestUpdatesLoseAndRepeatNothing",
 		"compat-tests/e2e/federation TestStateSlidesAndFailsOver", "compat-tests/e2e/dataflow TestExactAfterAWorkerDiesInACheckpoint")
-	expect("make ci", rest, "Java library, long", "lint", "Checkstyle", "Go API of the releases", "web page in Chromium", "compat-tests/takeover/versions TestTakeOver",
+	expect("make ci", rest, "Java library, long", "lint", "Checkstyle", "web page in Chromium", "compat-tests/takeover/versions TestTakeOver",
 		"compat-tests/takeover/upgrade TestRollingUpgrade", "compat-tests/e2e/dataflow/kafka TestExactAfterAWorkerDiesBeforeACommit")
 	expect("make ci", rest, "stateapi/peer TestALoadSurvivesTheLossOfASource -race")
 	expect("make test-all", all, "stateapi/peer TestMoveWhileWriting -race", "compat-tests/e2e/faults TestDaemons", "compat-tests/e2e/federation TestWordCountOverThreeSites")

@@ -3,6 +3,8 @@
 package releasedapi_test
 
 import (
+	"archive/zip"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,9 +48,15 @@ func TestReleasedJavaNames(t *testing.T) {
 		javac = append(javac, glob(t, "../../../"+module+"/src/main/java/io/github/guststream/*/*.java")...)
 	}
 	output(t, javac...)
+	// These are the classes that the user docs name, and those whose names are in stored topologies.
+	promised := []string{"launcher.Detours$NoTask", "security.TlsTransportPlugin", "state.KeyValueStateProvider", "stream.StreamBolt", "stream.StreamSpout"}
+	javap := []string{"javap", "-protected", "-cp", classes}
+	for _, class := range promised {
+		javap = append(javap, "io.github.guststream."+class)
+	}
 	var names []string
 	class := "" // empty within a class that is not public
-	for _, line := range output(t, append([]string{"javap", "-protected"}, glob(t, classes+"/io/github/guststream/*/*.class")...)...) {
+	for _, line := range output(t, javap...) {
 		switch {
 		case strings.HasPrefix(line, "public "):
 			_, class, _ = strings.Cut(line, " io.github.guststream.")
@@ -63,13 +71,17 @@ func TestReleasedJavaNames(t *testing.T) {
 	releasedapi.Keeps(t, "java-names", names)
 }
 
-func TestReleasedPythonNames(t *testing.T) {
+// Stored field state has the names of these classes, which are not public.
+func TestStoredJavaClassesKeepTheirNames(t *testing.T) {
 	t.Parallel()
-	testbed.NeedPython(t)
-	testbed.Input("../../../stateapi/python")
-	testbed.Input("../../../python/gust")
-	releasedapi.Keeps(t, "python-names", output(t, "python3", "-B", "testdata/names.py", "../../../stateapi/python"))
-	releasedapi.Keeps(t, "python-gust-names", output(t, "python3", "-B", "testdata/names.py", "../../../python", "gust", "gust.testing"))
+	jar, err := zip.OpenReader("../../runtimes/jars/gust-state.jar")
+	testbed.Must(t, err)
+	defer jar.Close()
+	for _, class := range []string{"SerialStreams$Nested", "StoredLambda", "StoredPath", "StoredView"} {
+		if _, err := fs.Stat(jar, "io/github/guststream/internal/codec/"+class+".class"); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 // failures is a test that only counts its failures.

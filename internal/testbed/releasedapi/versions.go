@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // First is the version of the first release. It has no dataflows, no error codes and no ZooKeeper logins for topologies.
@@ -42,9 +44,15 @@ func provide(tb testing.TB, version string, flags ...string) string {
 	tb.Helper()
 	out, err := exec.CommandContext(tb.Context(), "git", "rev-parse", "--show-toplevel").Output()
 	if err != nil {
-		tb.Fatalf("find the checkout with git: %v", err)
+		testbed.Missing(tb, "the releases come from a clone's history, and git finds no clone: "+err.Error())
 	}
 	root := strings.TrimSpace(string(out))
+	for _, release := range List(tb, "releases") {
+		commit, isWanted := strings.CutPrefix(release, version+" ")
+		if isWanted && exec.CommandContext(tb.Context(), "git", "cat-file", "-e", commit).Run() != nil {
+			testbed.Missing(tb, "this clone lacks the commit of release "+version+" (git fetch --unshallow gets it)")
+		}
+	}
 	dir := filepath.Join(root, "build", "released", version)
 	script := exec.CommandContext(tb.Context(), filepath.Join(root, "scripts", "released"), append(flags, dir, version)...)
 	if out, err := script.CombinedOutput(); err != nil {
