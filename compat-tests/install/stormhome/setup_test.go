@@ -6,6 +6,7 @@ package stormhome
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,13 +51,20 @@ func machine(t *testing.T, tools map[string]string) (path string) {
 // setup runs the script and gives its status, what it said, and what the package manager was asked for.
 func setup(t *testing.T, path string, env ...string) (status int, said, asked string) {
 	t.Helper()
+	return setupWith(t, "", path, env...)
+}
+
+// setupWith is setup with an option of the script.
+func setupWith(t *testing.T, option, path string, env ...string) (status int, said, asked string) {
+	t.Helper()
 	testbed.Input("../../../scripts/setup")
+	testbed.Input("../../../scripts/check-toolchain")
 	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
 	calls := filepath.Join(t.TempDir(), "calls")
-	cmd := exec.CommandContext(t.Context(), filepath.Join(path, "bash"), filepath.Join(root, "scripts", "setup"))
+	cmd := exec.CommandContext(t.Context(), filepath.Join(path, "bash"), filepath.Join(root, "scripts", "setup"), option)
 	cmd.Env = append([]string{"PATH=" + path, "APT_CALLS=" + calls}, env...)
 	out, err := cmd.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -73,41 +81,79 @@ func setup(t *testing.T, path string, env ...string) (status int, said, asked st
 
 func TestSetupTakesTheNewestJDK(t *testing.T) {
 	t.Parallel()
-	const rest = "maven python3 python3-venv unzip procps nodejs e2fsprogs iproute2 npm chromium gcc libc6-dev thrift-compiler"
-	for name, test := range map[string]struct{ has, want string }{
-		"Debian12": {"openjdk-17-jdk-headless", "openjdk-17-jdk-headless"},
-		"Debian13": {"openjdk-21-jdk-headless openjdk-25-jdk-headless", "openjdk-25-jdk-headless"},
-		"Other":    {"openjdk-11-jdk-headless", "default-jdk-headless"},
+	const all = "maven python3 python3-venv unzip procps nodejs e2fsprogs iproute2 npm chromium gcc libc6-dev thrift-compiler"
+	for name, test := range map[string]struct{ option, has, rest, want string }{
+		"Debian12": {"--demo", "openjdk-17-jdk-headless", "maven", "openjdk-17-jdk-headless"},
+		"Debian13": {"", "openjdk-21-jdk-headless openjdk-25-jdk-headless", all, "openjdk-25-jdk-headless"},
+		"Other":    {"--demo", "openjdk-11-jdk-headless", "maven", "default-jdk-headless"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			path := machine(t, map[string]string{"apt-get": fakeApt, "apt-cache": fakeCache})
-			status, said, asked := setup(t, path, "HAS="+test.has)
-			want := "update\ninstall -y --no-install-recommends " + rest + " " + test.want + "\n"
+			status, said, asked := setupWith(t, test.option, path, "HAS="+test.has)
+			want := "update\ninstall -y --no-install-recommends " + test.rest + " " + test.want + "\n"
 			if diff := cmp.Diff(want, asked); diff != "" || status != 0 {
 				t.Errorf("status %d, asked for (-want +got):\n%s", status, diff)
 			}
-			if !strings.Contains(said, "of those that this system has, "+test.want+" is taken") || !strings.Contains(said, "installing "+rest+" "+test.want) {
+			if !strings.Contains(said, "of those that this system has, "+test.want+" is taken") || !strings.Contains(said, "installing "+test.rest+" "+test.want) {
 				t.Errorf("it says %q", said)
 			}
 		})
 	}
 }
 
-func TestSetupWithAnOldJDK(t *testing.T) {
-	t.Parallel()
+// equipped is a machine with every program. Those that have a version print the current one, or the one in versions.
+func equipped(t *testing.T, versions map[string]string) string {
+	t.Helper()
 	tools := map[string]string{"apt-get": fakeApt, "apt-cache": fakeCache}
-	for _, name := range []string{"javac", "mvn", "python3", "node", "npm", "chromium", "unzip", "ps", "gcc", "thrift", "mkfs.ext4", "ip"} {
+	prints := map[string]string{
+		"go": "go1.27.0", "java": `openjdk version "25" 2030-01-01`, "javac": "javac 25", "mvn": "Apache Maven 3.10.3 (4234)", "python3": "Python 3.15.0",
+		"node": "v26.1.0",
+	}
+	maps.Copy(prints, versions)
+	for name, text := range prints {
+		tools[name] = "#!/bin/bash\n[ \"$1\" = -c ] || echo '" + text + "'\n"
+	}
+	for _, name := range []string{"npm", "chromium", "unzip", "ps", "gcc", "thrift", "mkfs.ext4", "ip"} {
 		tools[name] = "#!/bin/bash\n"
 	}
-	for version, want := range map[string]string{"11.0.2": "openjdk-17-jdk-headless", "17.0.1": "", "25": ""} {
-		tools["java"] = "#!/bin/bash\necho 'openjdk version \"" + version + "\" 2030-01-01'\n"
-		status, said, asked := setup(t, machine(t, tools), "HAS=openjdk-17-jdk-headless")
-		if status != 0 || strings.Contains(asked, "install") != (want != "") || !strings.HasSuffix(strings.TrimSpace(asked), want) {
-			t.Errorf("with Java %s: status %d, said %q, asked for %q", version, status, said, asked)
+	return machine(t, tools)
+}
+
+func TestTheDemoTakesJava17(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]string{"11.0.2": "openjdk-17-jdk-headless", "17.0.1": "", "21": "", "25": ""} {
+		path := equipped(t, map[string]string{"java": `openjdk version "` + version + `"`, "javac": "javac " + version, "mvn": "Apache Maven 3.8.7"})
+		status, said, asked := setupWith(t, "--demo", path, "HAS=openjdk-17-jdk-headless")
+		if status != 0 {
+			t.Errorf("with Java %s: status %d, said %q", version, status, said)
+		}
+		if strings.Contains(asked, "install") != (want != "") || !strings.HasSuffix(strings.TrimSpace(asked), want) {
+			t.Errorf("with Java %s, it asked for %q", version, asked)
 		}
 		if want == "" && said != "" {
 			t.Errorf("all is there, and it says %q", said)
+		}
+	}
+}
+
+func TestSetupNamesAProgramThatIsTooOld(t *testing.T) {
+	t.Parallel()
+	if status, said, _ := setup(t, equipped(t, nil)); status != 0 || said != "" {
+		t.Errorf("with current programs: status %d, %q", status, said)
+	}
+	for _, test := range []struct{ program, prints, want string }{
+		{"go", "go1.26.9", "needs Go 1.27 or newer"},
+		{"java", `openjdk version "21.0.2"`, "needs JDK 25 or newer, which this system's packages lack"},
+		{"javac", "Picked up JAVA_TOOL_OPTIONS: -Da=30\njavac 21.0.2", "javac is version 21.0"},
+		{"mvn", "Apache Maven 3.9.11", "needs Maven 3.10 or newer"},
+		{"mvn", "JAVA_HOME is not defined correctly", "names no version: JAVA_HOME is not"},
+		{"python3", "Python 3.9.2", "needs Python 3.15 or newer"},
+		{"node", "v18.20.4", "needs Node.js 26 or newer"},
+	} {
+		status, said, _ := setup(t, equipped(t, map[string]string{test.program: test.prints}), "HAS=openjdk-21-jdk-headless")
+		if status != 1 || !strings.Contains(said, test.want) {
+			t.Errorf("with %q: status %d, %q", test.prints, status, said)
 		}
 	}
 }
@@ -119,7 +165,7 @@ func TestSetupFaults(t *testing.T) {
 		t.Errorf("without a network: status %d, %q", status, said)
 	}
 	status, said, _ := setup(t, machine(t, map[string]string{}))
-	if status != 1 || !strings.Contains(said, "a JDK of version 17 or newer, maven") {
+	if status != 1 || !strings.Contains(said, "a JDK of version 25 or newer, maven") {
 		t.Errorf("without apt-get: status %d, %q", status, said)
 	}
 }
