@@ -17,5 +17,5 @@ updates:
     directory: /packaging/container
     schedule: {interval: weekly}
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/toolchain]
     schedule: {interval: weekly}

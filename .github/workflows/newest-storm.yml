@@ -16,27 +16,19 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: golang:1.27-bookworm
+      image: buildpack-deps:bookworm
       options: --privileged --init --shm-size=4g --volume /dev:/dev --volume /tmp
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - {line: "2.8", java: "17"}
-          - {line: "3", java: "25"}
+        line: ["2.8", "3"]
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the releases are built from the history
           persist-credentials: false
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
+      - uses: ./.github/actions/toolchain
       - name: Find the newest release
         shell: bash
         env:
@@ -44,4 +36,9 @@ jobs:
         run: |
           version=$(git ls-remote --tags --refs https://github.com/apache/storm "v$LINE.*" | grep -oE '[0-9]+\.[0-9]+\.[0-9]+$' | sort -V | tail -n 1)
           echo "NEWEST=$version" >>"$GITHUB_ENV"
+      - name: Run Storm 2.8 on Java 17
+        if: matrix.line == '2.8'
+        run: |
+          scripts/jdk 17 build/jdk-17
+          echo "JAVA_HOME=$(realpath build/jdk-17)" >>"$GITHUB_ENV"
       - run: make compat STORM_VERSION="$NEWEST"

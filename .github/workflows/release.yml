@@ -25,11 +25,7 @@ jobs:
         with:
           fetch-depth: 0 # the version comes from the tag
           persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version: 1.26.x # go.mod names the oldest patch, which lacks the security fixes
-          check-latest: true
-          cache: false
+      - uses: ./.github/actions/toolchain
       - run: make dist
       - run: scripts/dist-image dist
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "CHANGELOG.md lists the changes." dist/*

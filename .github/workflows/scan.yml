@@ -23,12 +23,8 @@ jobs:
         with:
           fetch-depth: 0 # the version comes from the tag
           persist-credentials: false
-      - &go
-        uses: actions/setup-go@v6
-        with:
-          go-version: 1.26.x
-          check-latest: true
-          cache: false
+      - &toolchain
+        uses: ./.github/actions/toolchain
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
   npm:
@@ -36,6 +32,7 @@ jobs:
     timeout-minutes: 10
     steps:
       - *clone
+      - *toolchain
       - run: npm audit --omit=dev --package-lock-only
         working-directory: ui/web
 
@@ -44,7 +41,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - *clone
-      - *go
+      - *toolchain
       - run: make dist FORMAT=storm-archive TARGETS=linux/amd64
       - run: scripts/dist-image dist
       - run: mv dist/gust-image_*.tar image.tar

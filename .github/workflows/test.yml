@@ -35,7 +35,7 @@ jobs:
     timeout-minutes: 45
     # The generated code is that of Debian 12's Thrift compiler. The tests mount file systems and create namespaces.
     container: &debian
-      image: golang:1.27-bookworm
+      image: buildpack-deps:bookworm
       options: --privileged --init --shm-size=4g --volume /dev:/dev --volume /tmp
     steps:
       - &clone
@@ -44,20 +44,14 @@ jobs:
           fetch-depth: 0 # the releases are built from the history
       - &trust
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - &micromamba
-        uses: mamba-org/setup-micromamba@v2 # installs Helm, Kubernetes, the S3 server and older JDKs
-        with:
-          init-shell: none
-      - &languages
-        run: | # Debian 12's releases are too old.
-          micromamba create --yes --prefix /opt/languages --channel conda-forge openjdk=25 maven "python=$(cat .python-version)" nodejs=26 gcc=16
-          echo /opt/languages/bin >>"$GITHUB_PATH"
+      - &toolchain
+        uses: ./.github/actions/toolchain
       # build/ is not cached, because its records would skip tests.
       - &restore
         uses: actions/cache/restore@v4
         with:
           path: &cached |
-            /go/pkg/mod
+            ~/go/pkg/mod
             /root/.m2/repository
             ~/.cache/go-build
             ~/.cache/golangci-lint
@@ -84,8 +78,7 @@ jobs:
     steps:
       - *clone
       - *trust
-      - *micromamba
-      - *languages
+      - *toolchain
       - *restore
       - run: make test-rest AREA=${{ matrix.area }}
       # One cache serves all jobs, so that it fits into a repository's quota. The area checks fills it, because the linter compiles everything.
@@ -113,8 +106,7 @@ jobs:
     steps:
       - *clone
       - *trust
-      - *micromamba
-      - *languages
+      - *toolchain
       - *restore
       - run: make test-all AREA=${{ matrix.area }}
       - if: failure()
