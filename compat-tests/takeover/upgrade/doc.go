@@ -9,7 +9,8 @@
 // fields in pieces, joined sites with their throwaway keys, an updated multi-site topology, the mirrors of a standby gateway, and an export of
 // several sites. From 0.5.0 on, it holds a set and a concurrent map that are kept by key, the daemons' claims, accepted keys of sites, and the
 // members of an ensemble. From 0.6.0 on, it holds kept maps with objects, lists and long strings as keys, a kept path and view, regional
-// components with a conf for each site, and a stale replica. The function record in record_test.go says how they came about, and
+// components with a conf for each site, and a stale replica. From 0.7.0 on, it holds a kept lambda, a gap in a state, and a gateway's
+// ledger of delivered tuples. The function record in record_test.go says how they came about, and
 // scripts/record-release runs it. An archive is never written again or removed.
 //
 // It holds tests only.

@@ -96,6 +96,8 @@ func record(t *testing.T, archive string) {
 	t.Run("ensemble", func(t *testing.T) { recordEnsemble(t, dir, released) })
 	t.Run("regions", func(t *testing.T) { recordRegions(t, dir, released) })
 	t.Run("stale replica", func(t *testing.T) { recordStaleReplica(t, dir, released) })
+	t.Run("gap", func(t *testing.T) { recordGap(t, dir, released) })
+	t.Run("deliveries", func(t *testing.T) { recordDeliveries(t, dir, released) })
 	if t.Failed() {
 		return
 	}
@@ -140,6 +142,7 @@ func record(t *testing.T, archive string) {
 	// huge sparse file that stands for memory, and is built again from the journal and the snapshot. The reserve of the mirrors is random
 	// bytes that only hold space.
 	execute(t, "sh", "-c", `cd "$1" && find manifest.json */local dataflow* ensemble/*/zookeeper exports* keys regions/*/local regions/keys values.jar \
+		deliveries/*/local deliveries/keys \
 		! -type l ! -type s ! -path '*/pids/*' ! -name 'arena-*' ! -path '*/.mirrors/reserve' | sort |
 		tar -cz --sparse --no-recursion --owner=0 --group=0 --numeric-owner -T - >"$2"`, "sh", dir, absolute(t, archive))
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
+// shifted is what the kept lambda makes of 100. It has captured the last number.
+const shifted = "105"
+
 func TestStoredFieldsAndTridentState(t *testing.T) {
 	today := testbed.Gust(t)
 	eachArchiveSince(t, "0.3.0", func(t *testing.T, dir string) {
@@ -40,6 +43,15 @@ func TestStoredKeysOfAnyClass(t *testing.T) {
 	})
 }
 
+func TestStoredLambda(t *testing.T) {
+	today := testbed.Gust(t)
+	eachArchiveSince(t, "0.7.0", func(t *testing.T, dir string) {
+		t.Helper()
+		_, out := startJavaSite(t, filepath.Join(dir, "unchanged"), today, 2)
+		out.awaitText(t, "lambda", shifted)
+	})
+}
+
 // recordUnchanged leaves a crashed site with both topologies.
 func recordUnchanged(t *testing.T, dir, binary string) {
 	t.Helper()
@@ -54,6 +66,7 @@ func recordUnchanged(t *testing.T, dir, binary string) {
 	out.expectUnchanged(t)
 	out.expectByKey(t, s)
 	out.expectForms(t)
+	out.awaitText(t, "lambda", shifted)
 	testbed.Must(t, s.Crash())
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import java.io.IOException;
+import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntUnaryOperator;
 import org.apache.storm.StormSubmitter;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.TopologyContext;
@@ -52,7 +54,7 @@ public final class Unchanged {
         if (args[0].equals("fields")) {
             conf.put("gust.state.fields", Map.of(
                 "keep", List.of("sets", "counts", "order", "total", "large", "seen", "squares"),
-                "forms", List.of("byObject", "byList", "byLongText", "path", "sorted", "low")));
+                "forms", List.of("byObject", "byList", "byLongText", "path", "sorted", "low", "shift")));
             TopologyBuilder builder = new TopologyBuilder();
             builder.setSpout("numbers", new Numbers());
             builder.setBolt("keep", new Keep()).shuffleGrouping("numbers");
@@ -173,7 +175,7 @@ public final class Unchanged {
     /** A key of the topology's own class. */
     record Cell(String row, int column) {}
 
-    /** Has maps whose keys are objects, lists and strings that are too long for the store, and a snapshot with a path and a view. */
+    /** Has maps whose keys are objects, lists and strings that are too long for the store, and a snapshot with a path, a view and a lambda. */
     static final class Forms extends BaseBasicBolt {
         private static final long serialVersionUID = 1;
         private static final String LONG_TEXT = "x".repeat(100_000);
@@ -184,6 +186,7 @@ public final class Unchanged {
         private final TreeSet<Integer> sorted = new TreeSet<>();
         private transient SortedSet<Integer> low;
         private transient Path path;
+        private IntUnaryOperator shift;
 
         @Override
         public void execute(Tuple tuple, BasicOutputCollector collector) {
@@ -195,6 +198,10 @@ public final class Unchanged {
                 sorted.add(number);
                 low = sorted.headSet(3);
                 path = Path.of("numbers", Integer.toString(number));
+                shift = (IntUnaryOperator & Serializable) value -> value + number;
+            }
+            if (shift != null) {
+                note("lambda", Integer.toString(shift.applyAsInt(100)));
             }
             // A look-up shows that a key still has the bytes under which it was stored, which a scan would not.
             List<String> found = new ArrayList<>();

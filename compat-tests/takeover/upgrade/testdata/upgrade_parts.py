@@ -72,4 +72,11 @@ class Sink(storm.BasicBolt):
         note("received", sorted(self.received))
 
 
-{"numbers": Numbers, "keep": Keep, "sink": Sink}[sys.argv[1]]().run()
+class Hold(storm.Bolt):
+    """Notes the numbers as Sink does, and acks none."""
+
+    initialize = Sink.initialize
+    process = Sink.process
+
+
+{"numbers": Numbers, "keep": Keep, "sink": Sink, "hold": Hold}[sys.argv[1]]().run()
