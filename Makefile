@@ -66,6 +66,7 @@ storm2: state-jar ## lay out a home of Storm 2.8 and install Java 17, for the te
 
 storm-older: storm2 ## lay out Storm homes of older releases, for tests
 	@for version in $(OLDER_VERSIONS); do scripts/storm-home $$version build/storm-home/$$version --plugin=$(STATE_JAR) || exit; done
+	@scripts/storm-home 2.4.0 build/storm-stock/2.4.0 --server
 	@[ -d build/storm-home/1.2.4/lib-worker ] || scripts/maven-jars build/storm-home/1.2.4/lib-worker --without=ring-cors org.apache.storm:storm-core:1.2.4
 
 storm-stock: setup ## lay out stock Storm's own daemons too, for comparison
@@ -131,8 +132,8 @@ topologies: setup ## build the JAR of test and demo topologies
 multilang-children: setup ## install what tests drive as children: storm.py, storm.js, pystorm, streamparse
 	@scripts/multilang-children build/multilang
 
-jres: setup ## install Java 11, 17 and 21, for the tests of older clusters
-	@for release in 11 17 21; do scripts/jdk $$release build/jdk-$$release || exit; done
+jres: setup ## install Java 8, 11, 17 and 21, for the tests of older clusters
+	@for release in 8 11 17 21; do scripts/jdk $$release build/jdk-$$release || exit; done
 
 ui-modules: setup ## install what builds and tests the web page
 	@cd ui/web && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci; }
