@@ -77,6 +77,7 @@ storm-redis: setup ## lay out Storm's Redis state from Maven, for comparison
 	@scripts/storm-redis $(STORM2_VERSION) $(STORM_REDIS_DIR)
 
 storm-hdfs: setup ## lay out Storm's HDFS blob store from Maven, for the test of a migration from it
+	@scripts/storm-home $(STORM2_VERSION) build/storm-stock/$(STORM2_VERSION) --server
 	@[ -f build/storm-hdfs/storm-hdfs-blobstore-$(STORM2_VERSION).jar ] || scripts/maven-jars build/storm-hdfs \
 		-DincludeArtifactIds=storm-hdfs-blobstore,hadoop-client-api,hadoop-client-runtime,storm-autocreds,guava,failureaccess,commons-logging \
 		org.apache.storm:storm-hdfs-blobstore:$(STORM2_VERSION)

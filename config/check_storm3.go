@@ -4,7 +4,11 @@
 
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
 
 func (r *refuser) zstdLevel(name string, v any) bool {
 	if !r.integer(name, v) {
@@ -17,7 +21,21 @@ func (r *refuser) zstdLevel(name string, v any) bool {
 }
 
 func (r *refuser) openUnitInterval(name string, v any) bool {
-	if _, number, ok := numberParts(v); v == nil || ok && number > 0 && number < 1 {
+	_, number, isNumber := numberParts(v)
+	switch text, isText := v.(string); {
+	case v == nil:
+		return true
+	case isText && strings.TrimSpace(text) == "":
+		return r.refuse("empty String")
+	case isText:
+		var err error
+		if number, err = strconv.ParseFloat(strings.TrimSpace(text), 64); err != nil {
+			return r.refuse(`For input string: "%s"`, text)
+		}
+	case !isNumber:
+		return r.refuse("Don't know how to convert (%s) to double", r.shown(v))
+	}
+	if number > 0 && number < 1 {
 		return true
 	}
 	return r.refuse("Field %s must be a number in the open interval (0, 1), got: %s", name, r.shown(v))

@@ -21,7 +21,14 @@ import (
 
 func TestValidateRecorded(t *testing.T) {
 	t.Parallel()
-	data, err := os.ReadFile(filepath.Join("testdata", "validate-"+TableVersion+".jsonl"))
+	for _, release := range []string{TableVersion, testbed.Storm2} {
+		t.Run(release, func(t *testing.T) { validateRecorded(t, release) })
+	}
+}
+
+func validateRecorded(t *testing.T, release string) {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join("testdata", "validate-"+release+".jsonl"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,9 +6,7 @@ package testbed
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -61,7 +59,12 @@ func buildBinary() (string, error) {
 	}
 	// The second link lets the binary find the checkout's Storm home, as bin/gust does.
 	for link, target := range map[string]string{"storm": "gust", "../storm-home": "../storm-home/" + Version} {
-		if err := os.Symlink(target, filepath.Join(dir, link)); err != nil && !errors.Is(err, fs.ErrExist) {
+		link = filepath.Join(dir, link)
+		if have, _ := os.Readlink(link); have == target {
+			continue
+		}
+		_ = os.Remove(link) // It may be missing, or lead to the release of another run.
+		if err := os.Symlink(target, link); err != nil {
 			return "", err
 		}
 	}

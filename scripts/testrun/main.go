@@ -117,6 +117,9 @@ func runTier(ctx context.Context, o options, logs string) error {
 		return err
 	}
 	jobs := slices.DeleteFunc(plan(all, o.tier(), binaries), func(j job) bool { return !only.MatchString(j.name) || o.area != "" && j.area != o.area })
+	if err := onJavaOfRelease(jobs, testbed.Version); err != nil {
+		return err
+	}
 	if len(jobs) == 0 {
 		return fmt.Errorf("no job matches -only %q and -area %q", o.only, o.area)
 	}

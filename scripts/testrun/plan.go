@@ -5,12 +5,17 @@
 package main
 
 import (
+	"errors"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -69,6 +74,7 @@ func scriptJobs(t tier) []job {
 	return slices.Concat(checks, []job{
 		script("Java library", "scripts/java-test", java),
 		script("Java library on Java 17", "scripts/java-test --java-17", java, inputMatch+"^scripts/jdk$"),
+		script("Java library on Storm "+testbed.Version, "scripts/java-test -Dgust.target=target/storm -Dstorm.version="+testbed.Version, java),
 		pythonUnit,
 		script("Python packages on Python 3.9", "scripts/python-test --oldest", python, allCode),
 		script("Python package, live", "scripts/python-test -m live", python, allCode),
@@ -99,6 +105,27 @@ func plan(all packages, t tier, binaries string) []job {
 		}
 	}
 	return jobs
+}
+
+// onJavaOfRelease gives Java 17 to the Go tests and the browser if they run on Storm 2, which cannot log in on Java 24 or later.
+// The other checks keep the JDK that builds gust.
+func onJavaOfRelease(jobs []job, release string) error {
+	if !strings.HasPrefix(release, "2.") {
+		return nil
+	}
+	home, err := filepath.Abs("build/jdk-17")
+	if err == nil {
+		home, err = filepath.EvalSymlinks(home)
+	}
+	if errors.Is(err, fs.ErrNotExist) { // It is not laid out for "make test", which has no logins, or before a list of the jobs.
+		return nil
+	}
+	for i, j := range jobs {
+		if j.binary != nil || j.clusters {
+			jobs[i].env = slices.Concat(j.env, []string{"JAVA_HOME=" + home, "PATH=" + filepath.Join(home, "bin") + ":" + os.Getenv("PATH")})
+		}
+	}
+	return err
 }
 
 // compilesLibraries reports whether the build of a job needs large packages that the build of gust has not put into the cache. Most jobs

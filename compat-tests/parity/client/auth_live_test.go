@@ -43,7 +43,6 @@ func writeFile(t *testing.T, name, text string) string {
 // withEachTransport runs a test with digest and with Kerberos.
 func withEachTransport(t *testing.T, test func(*testing.T, secured)) {
 	t.Helper()
-	testbed.UseJava17(t)
 	gustcluster.Need(t, testbed.JVMBudget)
 	entries := func(t *testing.T, class, jaas string) []string {
 		t.Helper()

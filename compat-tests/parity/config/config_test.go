@@ -24,12 +24,13 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 var record = flag.Bool("record", false, "write Storm's answers to the recorded table of the config package")
 
 // recorded is the table of confs and Storm's answers to them that the config package's own tests use.
-var recorded = filepath.Join("..", "..", "..", "config", "testdata", "validate-"+config.TableVersion+".jsonl")
+var recorded = filepath.Join("..", "..", "..", "config", "testdata", "validate-"+testbed.Version+".jsonl")
 
 // answer is what the driver says.
 type answer struct {
@@ -109,7 +110,7 @@ func compare(a answer, err error) string {
 		if fault.Internal == (a.Class == "java.lang.RuntimeException") && a.Text == err.Error() {
 			return ""
 		}
-	case fault.Internal:
+	case a.Class == "java.lang.NumberFormatException" && a.Text == err.Error(), fault.Internal:
 		return ""
 	}
 	return fmt.Sprintf("storm: %s %q, gust: %q internal %v", a.Class, a.Text, err, fault.Internal)
@@ -263,13 +264,17 @@ func normal(t *testing.T, raw json.RawMessage) string {
 func TestDefaultsCompat(t *testing.T) {
 	want := normal(t, ask(t, []string{"defaults null"})[0].Value)
 	home := filepath.Dir(stockjava.Lib(t))
-	for name, o := range map[string]config.Options{"Home": {StormHome: home, ConfDir: t.TempDir()}, "Builtin": {}} {
+	cases := map[string]config.Options{"Home": {StormHome: home, ConfDir: t.TempDir()}}
+	if testbed.Version == config.TableVersion {
+		cases["Builtin"] = config.Options{}
+	}
+	for name, o := range cases {
 		t.Run(name, func(t *testing.T) {
 			conf, src, err := config.Load(o)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if fromJar := strings.HasPrefix(src.Defaults, home); fromJar != (o.StormHome != "") || src.StormVersion != config.TableVersion {
+			if fromJar := strings.HasPrefix(src.Defaults, home); fromJar != (o.StormHome != "") || src.StormVersion != testbed.Version {
 				t.Errorf("defaults of %s from %s", src.StormVersion, src.Defaults)
 			}
 			maps.DeleteFunc(conf, func(k string, _ any) bool { return strings.HasPrefix(k, "gust.") })

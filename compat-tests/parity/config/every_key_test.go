@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // checkedOnlyByGust are keys whose checks Storm declares but never runs, because their fields in DaemonConfig are not final. gust runs them,
@@ -37,6 +39,9 @@ func TestValidateEveryKeyCompat(t *testing.T) {
 	var rows []row
 	for _, k := range config.StormKeys() {
 		if config.IsSecret(k) { // gust's texts do not repeat these values: TestSecretInFaultDiff
+			continue
+		}
+		if !config.InRelease(k, stormversion.Parse(testbed.Version).Major) { // gust checks the keys of both releases
 			continue
 		}
 		for _, v := range palette {

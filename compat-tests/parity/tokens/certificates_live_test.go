@@ -19,7 +19,6 @@ import (
 // TestWorkersUseTokensWithoutKerberos runs both kinds of workers in a cluster that has certificates, but no JAAS file and no plain port on
 // Nimbus. A token names "alice", whereas her certificate names "CN=alice".
 func TestWorkersUseTokensWithoutKerberos(t *testing.T) {
-	testbed.UseJava17(t)
 	authority, home := pkitest.New(t), plugintest.NewHome(t)
 	alice := authority.Must(t, "alice", time.Hour)
 	r := newRig(t, config.Merge(authority.Must(t, "daemon", time.Hour).Machine(config.GustSupervisorThriftTls), config.Conf{

@@ -33,7 +33,6 @@ const (
 // TestWorkersUseTokens runs a stock Java worker and a Go worker under Kerberos. The daemons' authorizer records its callers. A token
 // names "alice", whereas her own login is "alice@GUST.TEST" and that of the daemons is "storm/localhost@GUST.TEST".
 func TestWorkersUseTokens(t *testing.T) {
-	testbed.UseJava17(t)
 	gustcluster.Need(t, 2)
 	kdc, home := kdctest.Start(t), plugintest.NewHome(t)
 	jaas, krb5 := filepath.Join(t.TempDir(), "jaas.conf"), "-Djava.security.krb5.conf="+kdc.Conf

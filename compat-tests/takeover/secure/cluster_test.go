@@ -97,7 +97,6 @@ func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	testbed.NeedRoot(t, "to run programs as other users")
 	testbed.Need(t, testbed.Stock)
-	testbed.UseJava17(t)
 	zktest.Need(t)
 	gustcluster.Need(t, testbed.JVMBudget)
 	defer syscall.Umask(syscall.Umask(0o022))

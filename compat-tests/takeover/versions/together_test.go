@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,16 +49,18 @@ func TestReleasesInOneCluster(t *testing.T) {
 	if _, err := os.Stat(java11); err != nil {
 		t.Fatalf("no Java 11 (make jres lays it out): %v", err)
 	}
-	versions := []string{"1.2.4", "2.4.0", "2.6.4", harness.Version}
+	versions := slices.Compact([]string{harness.Version, testbed.Storm2, "2.6.4", "2.4.0", "1.2.4"})
 	more := []string{fmt.Sprintf("gust.worker.java.home.map: {1.2.4: %q}", java11), "supervisor.worker.version.classpath.map:"}
 	for _, version := range versions {
 		more = append(more, fmt.Sprintf("  %s: %q", version, filepath.Join(homes, version, "lib-worker", "*")))
 	}
-	jar := ackingJar(t, filepath.Join(homes, harness.Version))
+	jar := ackingJar(t, filepath.Join(homes, testbed.Storm2))
 	cluster := gustcluster.NewDev(t, more...)
 	w, results := work{running: open(t, cluster)}, t.TempDir()
 	for _, version := range versions {
-		testbed.UseOlderStorm(t, version)
+		if version != harness.Version {
+			testbed.UseOlderStorm(t, version)
+		}
 		args := []string{"storm-" + strings.ReplaceAll(version, ".", "-"), filepath.Join(results, version)}
 		if _, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{Main: "Acking", Jar: jar, Args: args}); err != nil {
 			t.Fatal(err)

@@ -18,7 +18,7 @@ func TestFindOrder(t *testing.T) {
 	testbed.Must(t, err)
 	homes := []Home{
 		{"gust/storm-home", BesideBinary},
-		{"gust/build/storm-home/2.8.3", BesideBinary},
+		{"gust/build/storm-home/3.2.0", BesideBinary},
 		{"gust/storm", BesideBinary},
 		{"gust", NearBinary},
 		{"data/storm/2.6.4", UserData}, // the default

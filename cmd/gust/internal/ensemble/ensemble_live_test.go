@@ -191,7 +191,6 @@ func TestAnEnsembleTakesOverTheSingleServersZnodes(t *testing.T) {
 }
 
 func TestASecuredClusterMovesToAnEnsembleAndLosesAMember(t *testing.T) {
-	testbed.UseJava17(t)
 	l := newLab(t)
 	l.run("", "secure", "init", "--hosts", strings.Join(l.hosts, ","), "--admins", "ann")
 	ports, err := testbed.Ports(3)
