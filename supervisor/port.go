@@ -44,8 +44,8 @@ type port struct {
 	log     *zap.Logger
 
 	groups *cgroup.Manager // nil without resource limits
-	// last describes the topology of the last worker that the port has launched or adopted. It is nil before the first.
-	last atomic.Pointer[peering]
+	// peering describes the topology of the last worker that the port has launched or adopted. It is nil before the first.
+	peering atomic.Pointer[peering]
 
 	othersEnd    func(topologyID string, own int) bool
 	awaitPeers   func(context.Context, endingQuestion)

@@ -50,7 +50,7 @@ type peering struct {
 // notePeering is called for each worker that the port launches or adopts.
 func (p *port) notePeering(t *localizer.Topology) {
 	cmd := p.command(container.Command{Topology: container.Topology(*t)})
-	p.last.Store(&peering{topologyID: t.ID, goOnly: t.Conf.Has(config.GustTopologyEngines) && runsOnGoOnly(t), checksNames: cmd.ChecksHostNames()})
+	p.peering.Store(&peering{topologyID: t.ID, goOnly: t.Conf.Has(config.GustTopologyEngines) && runsOnGoOnly(t), checksNames: cmd.ChecksHostNames()})
 }
 
 // GetLocalAssignmentForStorm tells a worker where its topology runs. A worker that gets an exception reads the cluster
@@ -60,7 +60,7 @@ func (v *service) GetLocalAssignmentForStorm(ctx context.Context, id string) (*s
 	a := v.s.assignments[id]
 	var peers peering
 	for _, p := range v.s.ports {
-		if last := p.last.Load(); last != nil && last.topologyID == id {
+		if last := p.peering.Load(); last != nil && last.topologyID == id {
 			peers = *last
 		}
 	}
