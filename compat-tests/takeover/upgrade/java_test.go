@@ -50,23 +50,28 @@ func recordJavaState(t *testing.T, dir, binary string) {
 func compile(t *testing.T, source, jar string) {
 	t.Helper()
 	classes := t.TempDir()
-	execute(t, "javac", "--release", "17", "-proc:none", "-cp", os.Getenv("STORM_HOME")+"/lib-worker/*", "-d", classes, source)
+	execute(t, "javac", "--release", "17", "-proc:none", "-cp", shippedStorm(t)+"/lib-worker/*", "-d", classes, source)
 	execute(t, "jar", "-cf", jar, "-C", classes, ".")
 }
 
-// startJavaSite starts a site whose workers get the provider from the binary, because their Storm home lacks it.
+// startJavaSite starts a site on the Storm on which the archives' topologies were submitted.
 func startJavaSite(t *testing.T, dir, binary string, workers int) (*gustcluster.Site, notes) {
+	t.Helper()
+	return startJavaSiteOn(t, shippedStorm(t), dir, binary, workers)
+}
+
+// startJavaSiteOn starts a site whose workers get the provider from the binary, because their copy of a Storm home lacks it.
+func startJavaSiteOn(t *testing.T, original, dir, binary string, workers int) (*gustcluster.Site, notes) {
 	t.Helper()
 	testbed.NeedJava(t)
 	testbed.JVMs(t, workers)
-	original := testbed.Need(t, testbed.Home)
 	home, out := t.TempDir(), newNotes(t)
 	execute(t, "cp", "-RL", original+"/.", home)
 	testbed.Must(t, os.RemoveAll(filepath.Join(home, "extlib", "gust-state.jar")))
 	t.Setenv("GUST_STORM_HOME", home)
 	t.Setenv("STORM_HOME", home)
 	s := open(t, gustcluster.Options{
-		Dir: dir, Binary: binary, FirstPort: firstPort + 300, Slots: workers, Supervisors: map[string]string{"one": "localhost"},
+		Dir: dir, Binary: binary, Home: home, FirstPort: firstPort + 300, Slots: workers, Supervisors: map[string]string{"one": "localhost"},
 		More: []string{"gust.worker.cds.enabled: false"}, // a class-data archive is large, and only a cache
 	})
 	testbed.Must(t, s.Start(t.Context()))

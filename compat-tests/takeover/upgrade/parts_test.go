@@ -26,9 +26,19 @@ func await(t *testing.T, what string, holds func() (bool, error)) {
 	testbed.Poll{Limit: limit, Every: 100 * time.Millisecond}.Check(t, what, holds)
 }
 
-// open lays out a site, with a directory in memory for each supervisor's keyed state, and ends it with the test.
+// shippedStorm returns a home of the Storm that all releases so far have shipped.
+func shippedStorm(t *testing.T) string {
+	t.Helper()
+	return testbed.NeedPart(t, "build/storm-home/"+testbed.Storm2, "make storm2")
+}
+
+// open lays out a site, with a directory in memory for each supervisor's keyed state, and ends it with the test. The binary of a release
+// gets the Storm that it has shipped.
 func open(t *testing.T, o gustcluster.Options) *gustcluster.Site {
 	t.Helper()
+	if o.Home == "" && o.Binary != testbed.Gust(t) {
+		o.Home = shippedStorm(t)
+	}
 	o.JVMs, o.MoreOf = 1, map[string][]string{}
 	for name := range o.Supervisors {
 		memory, err := os.MkdirTemp("/dev/shm", "gust-upgrade-") //nolint:usetesting // it must be on a tmpfs

@@ -45,6 +45,7 @@ func continuePrograms(t *testing.T, released string, settings ...string) {
 		}
 	}
 	s.Binary = today
+	s.Home = testbed.Need(t, testbed.Home)
 	testbed.Must(t, s.Start(t.Context()))
 	for _, prefix := range prefixes {
 		out.await(t, prefix+"kept", numbers)

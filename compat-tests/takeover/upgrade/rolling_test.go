@@ -16,15 +16,11 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-func TestRollingUpgrade(t *testing.T) {
-	rollFrom(t, testbed.Need(t, testbed.Released))
-}
-
-// rollFrom has one topology on a Java worker, and one with keyed state on a Go worker of the release. No worker is restarted
+// TestRollingUpgrade has one topology on a Java worker, and one with keyed state on a Go worker of the release. No worker is restarted
 // and nothing is lost. In the end the Go worker is killed, and today's finds the state.
-func rollFrom(t *testing.T, released string) {
-	t.Helper()
-	testbed.NeedJava(t)
+func TestRollingUpgrade(t *testing.T) {
+	released := testbed.Need(t, testbed.Released)
+	testbed.UseStorm2(t)
 	testbed.JVMs(t, 1)
 	today := testbed.Gust(t)
 	ctx, out := t.Context(), newNotes(t)
