@@ -20,6 +20,15 @@ runs:
     - shell: bash
       run: |
         prefix=$RUNNER_TEMP/toolchain
-        micromamba create --yes --prefix "$prefix" --channel conda-forge openjdk=25 maven=3.10 "python=$(cat .python-version)" nodejs=26 gcc=16
+        micromamba create --yes --prefix "$prefix" --channel conda-forge openjdk=25 maven "python=$(cat .python-version)" nodejs=26 gcc=16
         echo "$prefix/bin" >>"$GITHUB_PATH"
         echo "JAVA_HOME=$prefix/lib/jvm" >>"$GITHUB_ENV"
+    # conda-forge has only Maven 3.9, which fetches its successor.
+    - shell: bash
+      env:
+        VERSION: 3.10.3
+      run: |
+        cd "$RUNNER_TEMP"
+        mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy "-Dartifact=org.apache.maven:apache-maven:$VERSION:tar.gz:bin" -DoutputDirectory="$PWD"
+        tar -xzf "apache-maven-$VERSION-bin.tar.gz"
+        echo "$PWD/apache-maven-$VERSION/bin" >>"$GITHUB_PATH"
