@@ -16,7 +16,8 @@ import (
 )
 
 func TestStoredJavaStateOnTheDefaultStorm(t *testing.T) {
-	today, home := testbed.Gust(t), testbed.Need(t, testbed.Home)
+	today := testbed.Gust(t)
+	home := testbed.Need(t, testbed.Home)
 	eachArchiveSince(t, "0.2.0", func(t *testing.T, dir string) {
 		t.Helper()
 		s, out := startJavaSiteOn(t, home, filepath.Join(dir, "java"), today, 1)
@@ -28,7 +29,8 @@ func TestStoredJavaStateOnTheDefaultStorm(t *testing.T) {
 
 // Each release gets its own stored JAR again, because later ones keep more fields.
 func TestStoredFieldsAndTridentStateOnTheDefaultStorm(t *testing.T) {
-	today, home := testbed.Gust(t), testbed.Need(t, testbed.Home)
+	today := testbed.Gust(t)
+	home := testbed.Need(t, testbed.Home)
 	eachArchiveSince(t, "0.3.0", func(t *testing.T, dir string) {
 		t.Helper()
 		jar := filepath.Join(t.TempDir(), "unchanged.jar")

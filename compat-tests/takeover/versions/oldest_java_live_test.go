@@ -59,11 +59,13 @@ func awaitText(t *testing.T, pattern, text string) (content string) {
 func TestThePluginHostAndTheMaskingRunOnJava8(t *testing.T) {
 	home := useOldJava(t, "8")
 	dir := t.TempDir()
-	classes, jar := t.TempDir(), filepath.Join(dir, "classes.jar")
+	classes := t.TempDir()
+	jar := filepath.Join(dir, "classes.jar")
 	printedBy(t, "javac", "-proc:none", "-cp", home+"/lib-worker/*:"+home+"/lib/*", "-d", classes, "testdata/Acking.java", "testdata/Notifier.java")
 	printedBy(t, "jar", "cf", jar, "-C", classes, ".")
 	t.Setenv("STORM_EXT_CLASSPATH_DAEMON", jar)
-	cluster := gustcluster.NewDev(t, "storm.topology.action.notifier.plugin.class: Notifier", "notifier.file: "+dir+"/notified")
+	cluster := gustcluster.NewDev(t, "nimbus.topology.action.notifier.plugin.class: Notifier", "notifier.file: "+dir+"/notified")
+	testbed.Must(t, cluster.Start(t.Context()))
 	t.Setenv("STORM_CONF_DIR", filepath.Join(cluster.Dir, "conf"))
 	const secret = "open-sesame"
 	printedBy(t, cluster.Binary, "storm", "jar", jar, "Acking", "acking", dir+"/acked", "-c", "storm.messaging.netty.tls.keystore.password="+secret)
@@ -81,6 +83,7 @@ func TestTheLauncherAndTheDemoRunOnJava11(t *testing.T) {
 	dir := t.TempDir()
 	testbed.Must(t, os.WriteFile(dir+"/demo.jar", jars.Demo(), 0o600))
 	cluster := gustcluster.NewDev(t, "gust.worker.twin.enabled: true")
+	testbed.Must(t, cluster.Start(t.Context()))
 	t.Setenv("STORM_CONF_DIR", filepath.Join(cluster.Dir, "conf"))
 	printedBy(t, cluster.Binary, "storm", "jar", dir+"/demo.jar", jars.DemoClass, "words", dir)
 
