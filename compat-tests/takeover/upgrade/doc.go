@@ -10,8 +10,10 @@
 // several sites. From 0.5.0 on, it holds a set and a concurrent map that are kept by key, the daemons' claims, accepted keys of sites, and the
 // members of an ensemble. From 0.6.0 on, it holds kept maps with objects, lists and long strings as keys, a kept path and view, regional
 // components with a conf for each site, and a stale replica. From 0.7.0 on, it holds a kept lambda, a gap in a state, and a gateway's
-// ledger of delivered tuples. The function record in record_test.go says how they came about, and
-// scripts/record-release runs it. An archive is never written again or removed.
+// ledger of delivered tuples. The function record in record_test.go says how they came about, and scripts/record-release runs it. An archive is
+// never written again or removed.
+//
+// The archives lack Go programs and Python packages, so programs_test.go lets each release submit them anew.
 //
 // It holds tests only.
 package upgrade

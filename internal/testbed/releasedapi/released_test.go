@@ -76,7 +76,7 @@ func TestStoredJavaClassesKeepTheirNames(t *testing.T) {
 	t.Parallel()
 	jar, err := zip.OpenReader("../../runtimes/jars/gust-state.jar")
 	testbed.Must(t, err)
-	defer jar.Close()
+	defer func() { testbed.Must(t, jar.Close()) }()
 	for _, class := range []string{"SerialStreams$Nested", "StoredLambda", "StoredPath", "StoredView"} {
 		if _, err := fs.Stat(jar, "io/github/guststream/internal/codec/"+class+".class"); err != nil {
 			t.Error(err)

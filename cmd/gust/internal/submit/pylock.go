@@ -93,21 +93,22 @@ func (p lockedPackage) requirement(groups []string) (string, error) {
 	if p.Marker != "" {
 		line += " ; " + withoutGroups(p.Marker, groups)
 	}
-	hashes := ""
+	var hashes []string
 	for _, f := range files {
 		for _, algorithm := range []string{"sha256", "sha384", "sha512"} {
 			if f.Hashes[algorithm] != "" {
-				hashes += " --hash=" + algorithm + ":" + f.Hashes[algorithm]
+				hashes = append(hashes, "--hash="+algorithm+":"+f.Hashes[algorithm])
 			}
 		}
 	}
-	if hashes == "" {
+	if len(hashes) == 0 {
 		return "", errors.New("has no file with a SHA-256, SHA-384 or SHA-512 hash")
 	}
-	if !regexp.MustCompile(`^\w[^\r\n]*$`).MatchString(line + hashes) {
+	line += " " + strings.Join(hashes, " ")
+	if !regexp.MustCompile(`^\w[^\r\n]*$`).MatchString(line) {
 		return "", errors.New("is invalid")
 	}
-	return line + hashes, nil
+	return line, nil
 }
 
 // withoutGroups replaces the tests for extras and dependency groups, which only a lock file may have, with ones that are always or never true.

@@ -68,7 +68,7 @@ func TestPipInstallsWhatAPylockSelects(t *testing.T) {
 	dir := t.TempDir()
 	wheels := filepath.Join(dir, "wheels")
 	testbed.Must(t, os.Mkdir(wheels, 0o700))
-	text := lockHead
+	var packages strings.Builder
 	for _, p := range []struct{ name, marker, form string }{
 		{"wanted", "'main' in dependency_groups", "wheels = [%s]"},
 		{"direct", "'gui' not in extras", "archive = %s"},
@@ -76,9 +76,9 @@ func TestPipInstallsWhatAPylockSelects(t *testing.T) {
 	} {
 		wheel := testbed.Wheel(t, wheels, p.name, "")
 		file := fmt.Sprintf("{path = 'wheels/%s', hashes = {sha256 = '%x'}}", filepath.Base(wheel), sha256.Sum256(must(os.ReadFile(wheel))))
-		text += fmt.Sprintf("[[packages]]\nname = %q\nversion = '1.0'\nmarker = %q\n"+p.form+"\n", p.name, p.marker, file)
+		fmt.Fprintf(&packages, "[[packages]]\nname = %q\nversion = '1.0'\nmarker = %q\n"+p.form+"\n", p.name, p.marker, file)
 	}
-	bundle, err := readLockText(t, dir, "pylock.toml", text)
+	bundle, err := readLockText(t, dir, "pylock.toml", lockHead+packages.String())
 	testbed.Must(t, err)
 	packed := t.TempDir()
 	for _, name := range bundle.Names() {
