@@ -54,8 +54,8 @@ func ClassPathFile(classPath string) string {
 }
 
 // ForRelease returns the conf from which a topology takes its defaults if its workers run on the Storm release of a class path. Values
-// of conf that are the built-in defaults give way to the defaults of that release, and are dropped if they name one of Storm's classes
-// under a key that the release lacks. The topology keys in the class path's own storm.yaml override both.
+// of conf that are the built-in defaults give way to the defaults of that release, and are dropped under a key that the release lacks,
+// if Storm 3 has added it or they name one of Storm's classes. The topology keys in the class path's own storm.yaml override both.
 func ForRelease(conf Conf, classPath string) (Conf, error) {
 	defaults, err := ClassPathDefaults(classPath)
 	if err != nil {
@@ -64,7 +64,9 @@ func ForRelease(conf Conf, classPath string) (Conf, error) {
 	out := Merge(defaults, nil)
 	for key, value := range conf {
 		_, theirs := defaults[key]
-		if !isBuiltinDefault(key, value) || !theirs && !strings.Contains(fmt.Sprint(value), "org.apache.storm.") {
+		added := InRelease(key, 3) && !InRelease(key, 2)
+		dropped := theirs || added || strings.Contains(fmt.Sprint(value), "org.apache.storm.")
+		if !dropped || !isBuiltinDefault(key, value) {
 			out[key] = value
 		}
 	}

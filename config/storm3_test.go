@@ -64,9 +64,12 @@ func TestDefaultsOfOneReleaseDoNotReachTheOther(t *testing.T) {
 	const gzip, zstd = delegates + "GzipThriftSerializationDelegate", delegates + "ZstdBridgeThriftSerializationDelegate"
 	for _, c := range []struct{ onNimbus, release, want string }{{zstd, "2.8.3", gzip}, {gzip, "3.2.0", zstd}} {
 		dir := home(t, "lib-worker", c.release, StormMetaSerializationDelegate+": "+c.want)
-		conf, err := ForRelease(Conf{StormMetaSerializationDelegate: c.onNimbus}, dir+"/lib-worker/*")
+		conf, err := ForRelease(Conf{StormMetaSerializationDelegate: c.onNimbus, StormMessagingNettyTlsHostnameVerification: true}, dir+"/lib-worker/*")
 		if have := conf[StormMetaSerializationDelegate]; err != nil || have != c.want {
 			t.Errorf("a topology of Storm %s gets %v (%v)", c.release, have, err)
+		}
+		if conf.Has(StormMessagingNettyTlsHostnameVerification) {
+			t.Errorf("a topology of Storm %s gets the default of a key that its JAR lacks", c.release)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestPlugins(t *testing.T) {
 func pluginCases() map[string]func(*testing.T, string) {
 	return map[string]func(*testing.T, string){
 		"UsersClasses": usersClasses, "Failures": failingPlugins, "Isolation": isolationScheduler, "Multitenant": multitenantScheduler,
-		"Strategy": usersStrategy, "Missing": missingPlugin,
+		"Strategy": usersStrategy, "DefaultStrategy": defaultStrategy, "Missing": missingPlugin,
 	}
 }
 
@@ -167,6 +167,15 @@ func multitenantScheduler(t *testing.T, home string) {
 	if owners, err := s.c.GetOwnerResourceSummaries(t.Context(), me.Username); err != nil || owners[0].GetIsolatedNodeGuarantee() != 2 {
 		t.Errorf("the owner's summary is %v, %v", owners, err)
 	}
+}
+
+func defaultStrategy(t *testing.T, home string) {
+	t.Helper()
+	s := startPluginSite(t, home, config.Conf{
+		config.StormScheduler: "org.apache.storm.scheduler.resource.ResourceAwareScheduler", config.TopologySchedulerStrategy: "example.Plugins$Strategy",
+	})
+	s.assignment(s.submit("plain", nil))
+	s.awaitCall("strategy places plain")
 }
 
 func usersStrategy(t *testing.T, home string) {

@@ -67,6 +67,12 @@ type Runner struct {
 // New returns a Runner for the plug-ins that Named has found. It starts nothing.
 func New(cfg pluginhost.Config, log *zap.Logger) *Runner {
 	r := &Runner{cfg: cfg}
+	// Nimbus's own strategy is always allowed, but Storm 3's scheduler takes only the listed ones, which by default are Storm's.
+	if allowed, ok := cfg.Conf[config.NimbusSchedulerStrategyClassWhitelist].([]any); ok {
+		if own := config.Strategy(cfg.Conf); !slices.Contains(config.KnownClasses(config.TopologySchedulerStrategy), own) {
+			cfg.Conf = config.Merge(cfg.Conf, config.Conf{config.NimbusSchedulerStrategyClassWhitelist: append(slices.Clip(allowed), own)})
+		}
+	}
 	if len(cfg.Plugins) > 0 {
 		r.host = pluginhost.New(cfg, log.Named("plugins"), r.hostChanged)
 	}
