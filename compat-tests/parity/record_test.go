@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/compat-tests/parity/diffs"
+	"github.com/gust-stream/gust/internal/format/stormversion"
 )
 
 // record is all of a scenario that must be the same on stock and on gust.
@@ -320,7 +321,7 @@ func recorded(name string) (record, error) {
 func compare(t *testing.T, name string, stock, gust record) {
 	t.Helper()
 	want, got := plain(t, stock), plain(t, gust)
-	for _, diff := range diffs.Of(name) {
+	for _, diff := range diffs.Of(name, stormversion.Parse(harness.Version).Major) {
 		t.Run(fmt.Sprintf("Diff%02d%s", diff.Number, diff.Name), func(t *testing.T) {
 			for _, place := range diff.At {
 				path := strings.Join(place.Path, " / ")

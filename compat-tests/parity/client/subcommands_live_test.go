@@ -157,7 +157,7 @@ func (c *clients) storm(t *testing.T, one comparison) (out string, status int) {
 	}
 	const (
 		uncaught = `^exception: (?s:.*)`
-		logged   = `^(?:ERROR |org\.apache\.storm\.\S+Exception|Caused by: |\tat |\t\.\.\. ).*\n`
+		logged   = `^(?:ERROR |(?:org\.apache\.storm\.\S+|NotAlive)Exception|Caused by: |\tat |\t\.\.\. ).*\n`
 	)
 	return regexp.MustCompile(`(?m)^INFO |`+uncaught+`|`+logged).ReplaceAllString(out, ""), status
 }

@@ -35,6 +35,8 @@ type Diff struct {
 	Sentence string
 	// Gap is set where gust falls short and is meant to follow.
 	Gap bool
+	// Major is the one major release of Storm that differs so, or 0 for all.
+	Major int
 	// Scenario is the record's name, or EveryTopology.
 	Scenario string
 	// At are the places in the record, each a path of JSON keys.
@@ -53,14 +55,17 @@ type Place struct {
 // All lists every known difference in the order of its number.
 func All() []Diff {
 	return []Diff{
-		diff01(), diff02(), diff03(), diff04(), diff05(), diff07(), diff08(),
+		diff01(), diff02(), diff03(), diff04(), diff05(), diff07(), diff08(), diff09(), diff10(), diff11(),
 	}
 }
 
-// Of lists the differences of a scenario.
-func Of(scenario string) []Diff {
+// Of lists the differences of a scenario from a major release of Storm.
+func Of(scenario string, major int) []Diff {
 	var found []Diff
 	for _, diff := range All() {
+		if diff.Major != 0 && diff.Major != major {
+			continue
+		}
 		if diff.Scenario == scenario || diff.Scenario == EveryTopology && scenario != Refusals {
 			found = append(found, diff)
 		}
