@@ -60,8 +60,9 @@ state-jar: setup ## build the keyed state's JAR for stock workers
 storm-home: state-jar ## lay out a Storm home from Maven (the stock workers)
 	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR) --plugin=$(STATE_JAR)
 
-storm2: state-jar ## lay out a home of Storm 2.8 and install Java 17, for the tests on that release
+storm2: state-jar ## lay out the workers and daemons of Storm 2.8 and install Java 17, for the tests on that release
 	@scripts/storm-home $(STORM2_VERSION) build/storm-home/$(STORM2_VERSION) --plugin=$(STATE_JAR)
+	@scripts/storm-home $(STORM2_VERSION) build/storm-stock/$(STORM2_VERSION) --server
 	@scripts/jdk 17 build/jdk-17
 
 storm-older: storm2 ## lay out Storm homes of older releases, for tests
@@ -76,8 +77,7 @@ storm-redis: setup ## lay out Storm's Redis state from Maven, for comparison
 	@scripts/setup --redis
 	@scripts/storm-redis $(STORM2_VERSION) $(STORM_REDIS_DIR)
 
-storm-hdfs: setup ## lay out Storm's HDFS blob store from Maven, for the test of a migration from it
-	@scripts/storm-home $(STORM2_VERSION) build/storm-stock/$(STORM2_VERSION) --server
+storm-hdfs: storm2 ## lay out Storm's HDFS blob store from Maven, for the test of a migration from it
 	@[ -f build/storm-hdfs/storm-hdfs-blobstore-$(STORM2_VERSION).jar ] || scripts/maven-jars build/storm-hdfs \
 		-DincludeArtifactIds=storm-hdfs-blobstore,hadoop-client-api,hadoop-client-runtime,storm-autocreds,guava,failureaccess,commons-logging \
 		org.apache.storm:storm-hdfs-blobstore:$(STORM2_VERSION)

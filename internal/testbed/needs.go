@@ -61,7 +61,7 @@ func NeedJava(tb testing.TB) {
 	NeedProgram(tb, "javac", "make setup")
 }
 
-// UseJava17 makes Java 17 the JDK of all processes that the test starts. Storm 2.8.3 and Spark 4.1 cannot log in on Java 24 or later.
+// UseJava17 makes Java 17 the JDK of all processes that the test starts. Storm 2.8 and Spark 4.1 cannot log in on Java 24 or later.
 func UseJava17(tb testing.TB) {
 	tb.Helper()
 	home, err := filepath.EvalSymlinks(NeedPart(tb, "build/jdk-17", "make storm2"))
@@ -70,10 +70,11 @@ func UseJava17(tb testing.TB) {
 	tb.Setenv("PATH", filepath.Join(home, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 }
 
-// UseStorm2 makes Storm 2.8 the Storm home, and Java 17 the JDK, of all processes that the test starts.
+// UseStorm2 makes Storm 2.8 the Storm home and the stock Storm, and Java 17 the JDK, of all processes that the test starts.
 func UseStorm2(tb testing.TB) {
 	tb.Helper()
 	tb.Setenv("GUST_STORM_HOME", NeedPart(tb, "build/storm-home/"+Storm2, "make storm2"))
+	tb.Setenv("GUST_STORM_STOCK", NeedPart(tb, "build/storm-stock/"+Storm2, "make storm2"))
 	UseJava17(tb)
 }
 

@@ -50,6 +50,10 @@ func TestFieldsOnSeveralMachines(t *testing.T) {
 	}
 }
 
+func TestFieldsSurviveKills(t *testing.T) {
+	boltsOn(t, gustcluster.NewDev(t, "gust.worker.cds.enabled: false")).fieldsSurviveKills()
+}
+
 func TestFieldsOfAUser(t *testing.T) { javaWorkersOfAUser(t, plainFields) }
 
 func TestFieldsOnOlderStorm(t *testing.T) {

@@ -182,16 +182,16 @@ func TestBoltsLoseMachines(t *testing.T) {
 }
 
 // expectFastPath checks that each worker has the fast path, as it has for users. One that fails its self-test would go on without it.
-func (m *machines) expectFastPath() {
-	m.t.Helper()
-	logs, err := filepath.Glob(filepath.Join(m.site.LogDir("*"), "workers-artifacts", "*", "*", "worker.log"))
+func (b *bolts) expectFastPath() {
+	b.t.Helper()
+	logs, err := filepath.Glob(filepath.Join(b.cluster.LogDir("*"), "workers-artifacts", "*", "*", "worker.log"))
 	if len(logs) == 0 {
-		m.t.Fatalf("no worker has a log: %v", err)
+		b.t.Fatalf("no worker has a log: %v", err)
 	}
 	for _, log := range logs {
-		m.await(log+" to say that the fast path is on", func() bool {
+		b.await(log+" to say that the fast path is on", func() bool {
 			text, err := os.ReadFile(log)
-			noFault(m.t, err)
+			noFault(b.t, err)
 			return strings.Contains(string(text), "The fast path is on")
 		})
 	}

@@ -57,7 +57,6 @@ func useStockWithHDFS(t *testing.T) {
 	t.Helper()
 	testbed.NeedPart(t, "build/storm-hdfs", "make storm-hdfs")
 	testbed.UseStorm2(t) // The HDFS blob store is that of Storm 2.8, whose Hadoop cannot log in on Java 24 or later.
-	t.Setenv("GUST_STORM_STOCK", testbed.NeedPart(t, "build/storm-stock/"+testbed.Storm2, "make storm-hdfs"))
 	root, err := testbed.Root()
 	noFault(t, err)
 	stock := testbed.Need(t, testbed.Stock)

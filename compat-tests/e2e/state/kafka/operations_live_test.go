@@ -21,12 +21,6 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/kafkawords"
 )
 
-const (
-	twoWorkers = "topology.workers=2"
-	earliest   = "words.strategy=EARLIEST"
-	latest     = "words.strategy=LATEST"
-)
-
 func TestCountsAreExactAfterTenPlannedOperations(t *testing.T) {
 	w := startWords(t)
 	stop := w.feed()

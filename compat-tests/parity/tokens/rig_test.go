@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build live
-
 package tokens
 
 import (
@@ -23,6 +21,7 @@ import (
 )
 
 const (
+	authPackage    = "org.apache.storm.security.auth."
 	patience       = 3 * time.Minute
 	zooKeeperLogin = "daemons:sesame"
 )

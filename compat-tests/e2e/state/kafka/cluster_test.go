@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build live
-
 // This file starts a broker and three supervisors, and operates a word count on them.
 
 package kafka
@@ -26,6 +24,12 @@ import (
 const (
 	testLimit = 20 * time.Minute
 	stepLimit = 4 * time.Minute
+)
+
+const (
+	twoWorkers = "topology.workers=2"
+	earliest   = "words.strategy=EARLIEST"
+	latest     = "words.strategy=LATEST"
 )
 
 func supervisors() []string { return []string{"one", "two", "three"} }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build live
-
 package tokens
 
 import (
@@ -16,9 +14,16 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/plugintest"
 )
 
-// TestWorkersUseTokensWithoutKerberos runs both kinds of workers in a cluster that has certificates, but no JAAS file and no plain port on
+// TestWorkersOfStorm2LogIn is CI's test of security on Storm 2.8 with Java 17.
+func TestWorkersOfStorm2LogIn(t *testing.T) {
+	testbed.UseStorm2(t)
+	tokensWithoutKerberos(t)
+}
+
+// tokensWithoutKerberos runs both kinds of workers in a cluster that has certificates, but no JAAS file and no plain port on
 // Nimbus. A token names "alice", whereas her certificate names "CN=alice".
-func TestWorkersUseTokensWithoutKerberos(t *testing.T) {
+func tokensWithoutKerberos(t *testing.T) {
+	t.Helper()
 	authority, home := pkitest.New(t), plugintest.NewHome(t)
 	alice := authority.Must(t, "alice", time.Hour)
 	r := newRig(t, config.Merge(authority.Must(t, "daemon", time.Hour).Machine(config.GustSupervisorThriftTls), config.Conf{
