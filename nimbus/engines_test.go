@@ -170,7 +170,7 @@ func TestOldHomesMeetNoGoWorkers(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string]nimbustest.Options{
 		"Nimbus":     {Tune: func(c *nimbus.Config) { c.Version = "2.4.0" }},
-		"Supervisor": {Conf: config.Conf{config.SupervisorWorkerDefaultVersion: "2.4.0"}},
+		"Supervisor": {Conf: config.Conf{config.SupervisorWorkerDefaultVersion: "2.4.0"}, Tune: func(c *nimbus.Config) { c.Version = "2.8.3" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -183,11 +183,16 @@ func TestOldHomesMeetNoGoWorkers(t *testing.T) {
 					return err == nil && len(info.Supervisors) == 1
 				})
 			}
-			mixed := nimbustest.Submit(t, c, "mixed", config.Conf{config.TopologyWorkers: int64(2)}, shells(nimbustest.WordCount(1, 1, 1), "spout", "split"))
+			submit := func(name string, conf config.Conf, inShells ...string) string {
+				topo := shells(nimbustest.WordCount(1, 1, 1), inShells...)
+				topo.StormVersion = new("2.8.3")
+				return nimbustest.Submit(t, c, name, conf, topo)
+			}
+			mixed := submit("mixed", config.Conf{config.TopologyWorkers: int64(2)}, "spout", "split")
 			if got := savedEngines(t, c, mixed); got != nil {
 				t.Errorf("beside Java workers of 2.4: %v", got)
 			}
-			pure := nimbustest.Submit(t, c, "pure", config.Conf{}, shells(nimbustest.WordCount(1, 1, 1), "spout", "split", "count"))
+			pure := submit("pure", config.Conf{}, "spout", "split", "count")
 			if savedEngines(t, c, pure) == nil {
 				t.Error("a topology that needs no Storm home runs on Java")
 			}

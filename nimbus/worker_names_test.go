@@ -21,8 +21,8 @@ func TestOnlyTheCertificatesOfGustSecureNeedNoHostName(t *testing.T) {
 		want        any
 	}{
 		"gust secure":       {"gust worker", nil, false},
-		"another authority": {"node1", nil, nil},
-		"its own store":     {"gust worker", config.Conf{config.StormMessagingNettyTlsKeystorePath: "/own.p12"}, nil},
+		"another authority": {"node1", nil, true},
+		"its own store":     {"gust worker", config.Conf{config.StormMessagingNettyTlsKeystorePath: "/own.p12"}, true},
 		"its own setting":   {"gust worker", config.Conf{key: true}, true},
 	} {
 		client := nimbustest.Start(t, nimbustest.Options{Conf: pkitest.New(t).Must(t, c.certificate, pkitest.Valid).Workers()}).Client(t)

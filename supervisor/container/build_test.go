@@ -27,6 +27,7 @@ func recorded(t *testing.T) Command {
 	conf, err := config.Builtin()
 	testbed.Must(t, err)
 	conf[config.WorkerProfilerEnabled], conf[config.WorkerProfilerChildopts] = true, "-Dprof=1"
+	conf[config.StormMetaSerializationDelegate] = "org.apache.storm.serialization.GzipThriftSerializationDelegate" // Storm 2's default
 	heap, offHeap := 384.0, 0.0
 	return Command{
 		Host: Host{
