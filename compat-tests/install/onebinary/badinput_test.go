@@ -44,7 +44,7 @@ func TestNoJava(t *testing.T) {
 	t.Parallel()
 	u := newUser(t).withBinary()
 	u.env = append(u.env, "PATH="+u.path("gust/bin"))
-	u.refusesJava(`no Java: java is not on the PATH.*; install Java 17 or newer`)
+	u.refusesJava(`no Java: java is not on the PATH.*; install Java \d+ or newer`)
 }
 
 func TestWrongJava(t *testing.T) {
@@ -53,7 +53,7 @@ func TestWrongJava(t *testing.T) {
 	testbed.Must(t, os.MkdirAll(u.path("jdk/bin"), 0o755), testbed.WriteProgram(u.path("jdk/bin/java"), []byte("#!/bin/sh\necho 'openjdk version \"11.0.22\" 2024-01-16' >&2\n")),
 		os.Chmod(u.path("jdk/bin/java"), 0o755))
 	u.env = append(u.env, "JAVA_HOME="+u.path("jdk"))
-	u.refusesJava(`jdk/bin/java is Java 11, which is too old for Storm 2.8.3; install Java 17 or newer`)
+	u.refusesJava(`jdk/bin/java is Java 11, which is too old for Storm [\d.]+; install Java \d+ or newer`)
 }
 
 func TestNoMaven(t *testing.T) {
@@ -76,7 +76,7 @@ func TestNoNetwork(t *testing.T) {
 	testbed.JVMs(t, 1)
 	u := newUser(t).withBinary()
 	u.offline = true
-	u.refuses(`cannot download Storm 2.8.3, because Maven does not reach its repository .*; check the network`, "gust", "storm-home")
+	u.refuses(`cannot download Storm 3.2.0, because Maven does not reach its repository .*; check the network`, "gust", "storm-home")
 }
 
 func TestReadOnlyHomeDirectory(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -92,7 +93,9 @@ func cases() map[string]question {
 		"MapNewer":       {Version: new("1.0.0"), Conf: conf(cp, map[string]any{"1.3.3": "/v13", "1.2.1": "/v12"}, main, map[string]any{"1.2.3": "v.Main"})},
 		"MapOlder":       {Version: new("1.9.9"), Conf: conf(cp, map[string]any{"1.3.3": "/v13", "1.2.1": "/v12"}, main, map[string]any{"1.2.3": "v.Main"})},
 		"MapOtherMajor":  {Version: new("1.9.9"), Conf: conf(cp, map[string]any{"0.10.2": "/v0"})},
-		"MapSame":        {Conf: conf(cp, map[string]any{"2.8.3": "/own"}, main, map[string]any{"2.8.3": "own.Main"})},
+		"MapSame":        {Conf: conf(cp, map[string]any{testbed.Version: "/own"}, main, map[string]any{testbed.Version: "own.Main"})},
+		"MapOfStorm2":    {Version: new("2.8.3"), Conf: conf(cp, map[string]any{"2.8.3": "/v28"})},
+		"MapOfStorm3":    {Version: new("3.0.0"), Conf: conf(cp, map[string]any{"3.1.0": "/v31"})},
 		"MapOfTwo":       {Version: new("2.4.0"), Conf: conf(cp, map[string]any{"2.5.0": "/v25"})},
 		"MapBelowOwn":    {Version: new("2.7.0"), Conf: conf(cp, map[string]any{"2.5.0": "/v25"})},
 		"MapAboveOwn":    {Version: new("2.9.0"), Conf: conf(cp, map[string]any{"2.9.9": "/v299"})},
@@ -107,6 +110,8 @@ func complete(t *testing.T, name string, q question, home string) question {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Under Storm 3's default, gust gives the workers of older releases a delegate that they have, and Storm does not.
+	defaults[config.StormMetaSerializationDelegate] = "org.apache.storm.serialization.GzipThriftSerializationDelegate"
 	q.ID, q.Worker, q.Port = "t-"+name, "w-"+name, 6701
 	q.Conf = config.Merge(config.Merge(defaults, config.Conf{config.StormLocalDir: t.TempDir()}), q.Conf) // Storm creates directories there
 	q.Topology = config.Merge(defaults, q.Topology)
@@ -116,7 +121,7 @@ func complete(t *testing.T, name string, q question, home string) question {
 	q.Jars, q.Artifacts = append([]string{}, q.Jars...), append([]string{}, q.Artifacts...)
 	switch {
 	case q.Version == nil:
-		q.Version = new("2.8.3")
+		q.Version = new(testbed.Version)
 	case *q.Version == "":
 		q.Version = nil
 	}
@@ -134,7 +139,7 @@ func ours(t *testing.T, q question) answer {
 	}
 	cmd := container.Command{
 		Host: container.Host{
-			Conf: q.Conf, JavaHome: os.Getenv("JAVA_HOME"), StormHome: q.Properties["storm.home"], StormVersion: "2.8.3",
+			Conf: q.Conf, JavaHome: os.Getenv("JAVA_HOME"), StormHome: q.Properties["storm.home"], StormVersion: testbed.Version,
 			ConfDir: confDir, LogDir: "/logs", LocalDir: local, Artifacts: "/logs/workers-artifacts",
 			ExtClassPath: os.Getenv("STORM_EXT_CLASSPATH"), StormOptions: q.Properties["storm.options"],
 			StormConfFile: q.Properties["storm.conf.file"], OSName: "Linux", OSArch: "amd64",

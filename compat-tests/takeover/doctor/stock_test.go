@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestStockCluster(t *testing.T) {
@@ -18,7 +19,7 @@ func TestStockCluster(t *testing.T) {
 	r := examineRunning(t, cluster)
 	r.want(t, works, "Nimbus", "Apache Storm at ")
 	r.want(t, works, "storm.scheduler", "")
-	r.want(t, works, "supervisor on localhost", "Storm 2.8.3")
+	r.want(t, works, "supervisor on localhost", "Storm "+testbed.Version)
 	r.want(t, works, "plain", "ACTIVE")
 	r.want(t, differs, "python", "without effect in gust: topology.worker.receiver.thread.count")
 	r.want(t, works, "ZooKeeper", "1 of 1")

@@ -75,8 +75,8 @@ func TestVulnerabilitiesOfTheShadedZooKeeper(t *testing.T) {
 			t.Errorf("ZooKeeper %s has %d, want %d", version, got, want)
 		}
 	}
-	if got := count(testbed.Need(t, testbed.Home) + "/lib-worker"); got != 2 {
-		t.Errorf("the bundled Storm has %d", got)
+	if got := count(testbed.Need(t, testbed.Home) + "/lib-worker"); got != map[string]int{testbed.Storm2: 2}[testbed.Version] {
+		t.Errorf("the bundled Storm %s has %d", testbed.Version, got)
 	}
 }
 

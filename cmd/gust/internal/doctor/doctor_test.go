@@ -176,7 +176,10 @@ func TestTopologies(t *testing.T) {
 			t.Parallel()
 			r := running{summary: &storm.TopologySummary{Status: "ACTIVE", NumWorkers: 1}, conf: config.Conf{}, system: nimbustest.WordCount(1, 1, 1)}
 			test.change(&r)
-			f, _ := snapshot{}.judgeTopology(r, input(t, nil), 17)
+			in := input(t, nil)
+			in.Sources.StormVersion = "2.8.3"
+			r.system.StormVersion = new("2.8.3")
+			f, _ := snapshot{}.judgeTopology(r, in, 17)
 			want(t, f, test.verdict, says)
 		})
 	}

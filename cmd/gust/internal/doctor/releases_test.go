@@ -21,10 +21,12 @@ func TestFurtherReleases(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found := checkReleases(t.Context(), input(t, config.Conf{
+	in := input(t, config.Conf{
 		config.SupervisorWorkerVersionClasspathMap: map[string]any{"1.2.4": "/missing/*", "2.8.0": "/missing/*", "3.0.0": "/missing/*"},
 		config.GustWorkerJavaHomeMap:               map[string]any{"1.2.4": jdk, "2.8.0": jdk, "3.0.0": jdk},
-	}))
+	})
+	in.Sources.StormVersion = "2.8.3"
+	found := checkReleases(t.Context(), in)
 	if len(found) != 3 {
 		t.Fatalf("findings %+v, want one for each release", found)
 	}
