@@ -26,7 +26,7 @@ export PATH := $(PATH):/usr/sbin:/sbin
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Only two areas install packages on a Debian root, and three need few or none of the parts for live tests.
-MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes zookeeper jres)
+MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out manual,$(AREA)),,released-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes zookeeper jres)
 LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts spark crawler)
 # The benchmarks on Kubernetes need root, and so do their parts.
 KUBERNETES_BENCH_PARTS := $(if $(filter 0,$(shell id -u)),debian-root test-dist kubernetes)
@@ -38,7 +38,7 @@ RARE_GC := GOGC=off GOMEMLIMIT=1GiB
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm2 storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark crawler topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm2 storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark crawler topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist released-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -161,6 +161,9 @@ dist: ## build archives, .deb, .rpm, the Python wheel and the chart into dist/ (
 
 test-dist: setup ## the same for this machine only, into build/dist, for the tests of the manual
 	@scripts/dist --out=build/dist linux/$$(go env GOHOSTARCH)
+
+released-dist: setup ## build the .deb of the last release into build/released-dist, for the test of an upgrade
+	@scripts/released-dist build/released-dist
 
 debian-root: ## install Debian into build/debian, for the tests of the manual
 	@scripts/setup --debootstrap

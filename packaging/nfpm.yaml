@@ -12,7 +12,7 @@ description: |-
   Replacement for the daemons of Apache Storm
   gust takes the place of Nimbus, the supervisor, the UI, the logviewer and the
   DRPC server, and optionally of ZooKeeper. Storm topologies run on it unchanged.
-  The package includes the Apache Storm libraries that Java workers need,
+  The package includes the libraries of Apache Storm 3 and 2 for Java workers,
   and Apache ZooKeeper's server for an ensemble.
 contents:
   - {src: gust/bin/gust, dst: /usr/lib/gust/bin/gust}
@@ -36,12 +36,14 @@ scripts:
   postinstall: packaging/scripts/postinstall
   preremove: packaging/scripts/preremove
   postremove: packaging/scripts/postremove
+# A host that has Java 17 or later gets no other one, so that an upgrade leaves its topologies on their Java. A new host gets Java 25 if
+# its system has that.
 overrides:
   deb:
     depends: [passwd]
-    recommends: [openjdk-17-jre-headless | java17-runtime-headless]
+    recommends: [openjdk-25-jre-headless | openjdk-21-jre-headless | openjdk-17-jre-headless | java17-runtime-headless]
     suggests: [python3, python3-venv]
   rpm:
     depends: [/usr/sbin/useradd]
-    recommends: [(java-17-headless or java-21-headless or java-25-headless)]
+    recommends: [(java-25-headless or java-21-headless or java-17-headless)]
     suggests: [python3]

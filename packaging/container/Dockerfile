@@ -5,10 +5,11 @@
 #   make dist
 #   docker build -t gust -f packaging/container/Dockerfile .
 
-FROM debian:12-slim
+FROM python:3.15-slim-trixie
 
+# Java 25 is the default. Java 21 runs the topologies on Storm 2, whose workers cannot log in on a newer one.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends openjdk-17-jre-headless python3 python3-venv procps \
+ && apt-get install -y --no-install-recommends openjdk-25-jre-headless openjdk-21-jre-headless procps \
  && rm -rf /var/lib/apt/lists/*
 
 ENV STORM_HOME=/apache-storm STORM_CONF_DIR=/conf STORM_DATA_DIR=/data STORM_LOG_DIR=/logs LANG=C.UTF-8 GUST_CONTAINER=true
@@ -27,6 +28,7 @@ RUN groupadd --gid 1000 storm \
  && install -d -o storm -g storm -m 1777 /data /logs \
  && ln -s /opt/gust/bin/gust /opt/gust/bin/storm /usr/local/bin/ \
  && ln -s /opt/gust/storm /apache-storm \
+ && for release in /opt/gust/storm/releases/*; do ln -s /usr/lib/jvm/java-21-openjdk-* "$release/java"; done \
  && ln -s /opt/gust/bin /apache-storm/bin \
  && ln -s /data /apache-storm/storm-local \
  && ln -s /logs /apache-storm/logs \

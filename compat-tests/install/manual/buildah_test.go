@@ -34,7 +34,7 @@ func TestImageBuiltByBuildah(t *testing.T) {
 
 	buildah(nil, "from", "--name", "base", "scratch")
 	buildah(nil, "add", "base", l.debian, "/")
-	buildah(nil, "commit", "--rm", "base", "docker.io/library/debian:12-slim")
+	buildah(nil, "commit", "--rm", "base", "docker.io/library/python:3.15-slim-trixie")
 	build := []string{"bud", "--pull-never", "--isolation", "chroot", "-t", "gust", "-f", source + "/packaging/container/Dockerfile"}
 	if runtime.GOARCH != "amd64" {
 		build = append(build, "--build-arg", "TARGETARCH="+runtime.GOARCH)
@@ -51,5 +51,6 @@ func TestImageBuiltByBuildah(t *testing.T) {
 	expect(t, run("storm", "localconfvalue", "storm.local.dir"), "/data")
 	run("gust", "demo", "--save-jar", "/data/demo.jar")
 	expect(t, run("stat", "-c", "owner %U", "/data/demo.jar"), "owner storm")
-	expect(t, run("sh", "-c", "gust doctor --offline; true"), `known vulnerabilities of Storm`)
+	expect(t, run("sh", "-c", "gust doctor --offline; true"), `Java 25 at`)
+	expect(t, run("sh", "-c", "gust doctor --offline -c gust.storm.version=2.8.3; true"), `Java 21 at`)
 }

@@ -26,12 +26,14 @@ func TestDeployPage(t *testing.T) {
 	p := readPage(t, "docs/operate/deploy.md")
 	p.leaveOut("docker build", "TestImageByTheComposeFile carries out these files without a container engine")
 	p.leaveOut("docker run", "TestImageByTheComposeFile runs this command without a container engine")
+	p.leaveOut("tar -x", "TestDeployFromTheArchive runs it")
 	desk, nodes := l.setUpCluster(p)
 	desk.awaitOutput("gust top --json", `"supervisors": 3`)
 	desk.run(p.take("storm jar"))
 	desk.awaitOutput(p.take("gust state ls"), `(?s)`+replicated+`.*"slotsUsed": ?2`)
 	desk.run("curl -fsS --cacert ~/.storm/secure/ca.crt --cert ~/.storm/secure/user.pem https://node1:8444/api/v1/listLogs")
 	awaitAcks(nodes...)
+	expectWorkers(onStorm3, nodes...)
 
 	stateful := slices.IndexFunc(nodes, func(h *host) bool { return h.hasLogged("cows restored") })
 	if stateful < 0 {

@@ -80,7 +80,11 @@ func outside(t *testing.T, argv ...string) string {
 // buildApp builds the manual's app.jar against Storm's client library.
 func buildApp(t *testing.T) string {
 	t.Helper()
-	home := testbed.Need(t, testbed.Home)
+	return buildAppFor(t, testbed.Need(t, testbed.Home))
+}
+
+func buildAppFor(t *testing.T, home string) string {
+	t.Helper()
 	classes, jar := t.TempDir(), filepath.Join(t.TempDir(), "app.jar")
 	outside(t, "javac", "--release", "17", "-proc:none", "-cp", filepath.Join(home, "lib-worker", "*"), "-d", classes, "testdata/WordCount.java")
 	outside(t, "jar", "cf", jar, "-C", classes, ".")

@@ -50,7 +50,7 @@ func (l *lab) buildImage() *image {
 		switch instruction {
 		case "", "#", "ARG", "CMD":
 		case "FROM":
-			expect(t, rest, `^debian:12`)
+			expect(t, rest, `^python:.*-trixie$`)
 		case "ENV":
 			im.env = append(im.env, words...)
 		case "WORKDIR":

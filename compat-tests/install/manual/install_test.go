@@ -9,7 +9,7 @@ package manual
 import (
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/internal/harness"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -56,7 +56,7 @@ func TestInstallPageAndQuickstart(t *testing.T) {
 // checkPackage checks what the .deb and the .rpm bring besides the binary.
 func (h *host) checkPackage() {
 	h.t.Helper()
-	expect(h.t, h.run("gust version"), `Storm `+harness.Version+` \(/usr/lib/gust/storm\)`)
+	expect(h.t, h.run("gust version"), `Storm `+config.TableVersion+` \(/usr/lib/gust/storm\)`)
 	expect(h.t, h.run("id -u storm; stat -c %U /var/lib/storm /var/log/storm"), `^\d{1,3}\nstorm\nstorm\n$`)
 	expect(h.t, h.run("systemd-analyze verify /lib/systemd/system/gust-*.service"), `^$`)
 	expect(h.t, h.run("man --warnings gust-state-ls storm-jar"), `(?s)^GUST-STATE-LS.*--json.*STORM-JAR`)

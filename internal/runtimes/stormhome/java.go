@@ -66,8 +66,8 @@ func JavaFor(ctx context.Context, user string, least int) (Java, error) {
 
 func javaIn(ctx context.Context, home, user string, least int) (Java, error) {
 	hint := " (on Debian: apt-get install default-jre-headless)"
-	if least > 17 { // Debian 12 has no newer one
-		hint = ""
+	if least > 17 {
+		hint = " (on Debian 13: apt-get install openjdk-25-jre-headless)"
 	}
 	advice := fmt.Sprintf("install Java %d or newer%s, or set JAVA_HOME to one", least, hint)
 	command := "java"

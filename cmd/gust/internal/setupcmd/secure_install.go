@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/secure"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 // The conf directory and the account of the packaged systemd units.
@@ -36,9 +37,9 @@ func newSecureInstall() *cobra.Command {
 storm.yaml and, on a host, storm-cluster-auth.yaml. Your other settings and comments stay, and the
 first run keeps a copy of each file. Run it again to install renewed certificates.
 
-A host's conf directory is $STORM_CONF_DIR, or else /etc/storm. A user's is ~/.storm. When root installs
-a host's directory, the files go to the owner of the installed ones. The first time, they go to the
-account "storm" if there is one, as the systemd units need.`,
+A host's conf directory is $STORM_CONF_DIR, or else /etc/storm, or storm/conf in gust's archive. A user's
+is ~/.storm. When root installs a host's directory, the files go to the owner of the installed ones. The
+first time, they go to the account "storm" if there is one, as the systemd units need.`,
 		Example: "  sudo gust secure install worker1\n  gust secure install worker1 --conf-dir ~/gust/conf\n  gust secure install ann",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -74,7 +75,7 @@ func installTarget(kind secure.Kind, confDir, owner string) (dir string, account
 	}
 	switch {
 	case kind == secure.Host:
-		dir = cmp.Or(confDir, os.Getenv("STORM_CONF_DIR"), packagedConfDir)
+		dir = cmp.Or(confDir, os.Getenv("STORM_CONF_DIR"), installedConfDir())
 		if owner == "" && os.Geteuid() == 0 {
 			if account = secure.InstalledFor(dir); account == nil {
 				account, _ = user.Lookup(packagedAccount) // without that account, root keeps the files
@@ -88,6 +89,17 @@ func installTarget(kind secure.Kind, confDir, owner string) (dir string, account
 	}
 	home, err := os.UserHomeDir()
 	return filepath.Join(home, ".storm"), nil, err
+}
+
+// installedConfDir returns the conf directory of the Storm home that came with this binary. In the packages, that is a link to /etc/storm.
+// Certificates that are already there are renewed there.
+func installedConfDir() string {
+	home := stormhome.ThisMachine().Find()
+	dir, err := filepath.EvalSymlinks(filepath.Join(home.Dir, "conf"))
+	if !home.Chosen() || err != nil || secure.InstalledFor(packagedConfDir) != nil {
+		return packagedConfDir
+	}
+	return dir
 }
 
 func describeInstalled(done secure.Installed) string {
@@ -106,7 +118,7 @@ func describeInstalled(done secure.Installed) string {
 			fmt.Sprintf("For the UI, import ca.crt and user.p12 from %s into your browser. The password is in user.password.", done.Stores))
 	case !done.ConfChanged:
 		lines = append(lines, "The settings have not changed, so the daemons need no restart.")
-	case done.ConfDir == packagedConfDir:
+	case done.ConfDir == installedConfDir():
 		lines = append(lines, "Start or restart the daemons of this host.")
 	default:
 		lines = append(lines, "Start or restart the daemons of this host, with STORM_CONF_DIR="+done.ConfDir)
