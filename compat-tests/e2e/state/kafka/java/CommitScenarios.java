@@ -18,6 +18,8 @@ import org.apache.storm.kafka.spout.KafkaSpoutConfig;
 final class CommitScenarios {
     /** The number of commits that the broker has confirmed, by topic. */
     private static final Map<String, Integer> COMMITS = new ConcurrentHashMap<>();
+    /** The key in {@link #COMMITS} for the calls of an interceptor with null. */
+    private static final String WITHOUT_OFFSETS = "";
 
     private CommitScenarios() {}
 
@@ -26,8 +28,12 @@ final class CommitScenarios {
     }
 
     private static Run counted(Topic topic) throws Exception {
+        return counted(topic, "classic");
+    }
+
+    private static Run counted(Topic topic, String protocol) throws Exception {
         KafkaSpoutConfig<String, String> config = topic.config("EARLIEST").setProp("client.id", topic.name)
-                .setProp("interceptor.classes", Counter.class.getName()).build();
+                .setProp("group.protocol", protocol).setProp("interceptor.classes", Counter.class.getName()).build();
         return new Run(new KafkaSpout<>(config), "words-1-100", Map.of());
     }
 
@@ -108,6 +114,15 @@ final class CommitScenarios {
         expectAtLeast(Duration.ofMillis(1500), began); // At the shortest period, they take a second.
     }
 
+    static void interceptorsOfTheNewProtocolGetNoNull() throws Exception {
+        Topic topic = new Topic(5);
+        COMMITS.put(topic.name, 0);
+        Run run = counted(topic, "consumer");
+        run.readThrough("4", value -> true);
+        commitEach(topic, run, Topic.numbers(0, 5));
+        Scenarios.expect(null, COMMITS.get(WITHOUT_OFFSETS));
+    }
+
     private static void commitEach(Topic topic, Run run, List<String> values) throws Exception {
         for (String value : values) {
             int before = COMMITS.get(topic.name);
@@ -142,6 +157,10 @@ final class CommitScenarios {
     public static final class Counter implements ConsumerInterceptor<String, String> {
         @Override
         public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+            if (offsets == null) {
+                COMMITS.merge(WITHOUT_OFFSETS, 1, Integer::sum);
+                return;
+            }
             offsets.keySet().forEach(partition -> COMMITS.merge(partition.topic(), 1, Integer::sum));
         }
 

@@ -32,6 +32,7 @@ final class Committer {
     private static final int LASTING_REFUSALS = 5;
 
     private final Consumer<?, ?> consumer;
+    private final Runnable runCallbacks;
     private final String stormsMetadata;
     private final TopicIds topicIds;
     private final Task task;
@@ -48,6 +49,7 @@ final class Committer {
 
     Committer(SpoutParts parts, TopicIds topicIds, Task task) {
         consumer = parts.consumer;
+        runCallbacks = Callbacks.of(consumer);
         stormsMetadata = parts.metadata.getCommitMetadata();
         stored = new StoredCommits(parts);
         this.topicIds = topicIds;
@@ -61,10 +63,9 @@ final class Committer {
 
     /** Takes the answer to the commit in flight if it has arrived, and reports whether the next may follow. It does not wait. */
     boolean isReady() {
-        // The consumer reads answers only during its calls, and the spout may not poll for a long time. An empty commit sends nothing.
-        // The first call reads the answer, and the second runs its callback.
+        // With the classic protocol, the first call reads the answer, and the second runs its callback.
         for (int call = 0; call < 2 && inFlight; call++) {
-            consumer.commitAsync(Map.of(), (offsets, failure) -> { });
+            runCallbacks.run();
         }
         if (inFlight && System.nanoTime() - sentAt >= Pace.SLOW_ANSWER) {
             slowDown();

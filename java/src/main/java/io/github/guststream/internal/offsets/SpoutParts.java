@@ -120,7 +120,7 @@ final class SpoutParts {
         }
     }
 
-    private static Object call(Method method, Object target, Object... args) {
+    static Object call(Method method, Object target, Object... args) {
         try {
             return method.invoke(target, args);
         } catch (InvocationTargetException e) {
