@@ -26,11 +26,14 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// classList names the classes that a worker of the reference version loaded until its spout was open, recorded with
-// -XX:DumpLoadedClassList. Names that another version does not have are skipped by the JVM.
-//
-//go:embed classlist.txt
-var classList string
+// These name the classes that a worker loaded until its first tuple was acked: one of Storm 2.8.3 on Java 17, and one of Storm 3.2.0 on
+// Java 25. classlist.sh makes them. The JVM skips the names that another release does not have.
+var (
+	//go:embed classlist-17.txt
+	classList17 string
+	//go:embed classlist-25.txt
+	classList25 string
+)
 
 // archiveFormat is part of an archive's name: raise it when the way of making them changes.
 const archiveFormat = "1"
@@ -43,13 +46,13 @@ type Archive struct {
 	Jars []string
 }
 
-// archives keeps one archive for each Storm home and JDK, as files:
+// archives keeps one archive for each Storm home, JDK and layout of objects, as files:
 //
 //	<key>.jsa      the archive
 //	<key>.failed   what the JVM said when none could be made; it is not tried again for a day
 //	lock           held by the process that makes one
 //
-// The key is derived from the JDK and from the names, sizes and times of the jars, so that a changed home gets a new archive. All supervisors of
+// The key is derived from the JDK, the options and the names, sizes and times of the jars, so that a changed home gets a new archive. All supervisors of
 // one user share the directory.
 type archives struct {
 	dir     func() string
@@ -62,7 +65,11 @@ type archives struct {
 type archiveSpec struct {
 	key  string
 	java string
-	jars []string
+	// javaMajor is 0 if it is unknown.
+	javaMajor int
+	jars      []string
+	// options are those that the JVM must have in common with the workers.
+	options []string
 }
 
 func newArchives(cfg Config, log *zap.Logger) *archives {
@@ -72,10 +79,13 @@ func newArchives(cfg Config, log *zap.Logger) *archives {
 	}
 }
 
-// find returns the archive for a host's Storm home and JDK if it is ready, and otherwise requests its creation. It does not block and reports no
-// errors, because a worker can start without an archive.
-func (a *archives) find(host Host) *Archive {
-	spec, err := newArchiveSpec(host)
+// find returns the archive for a worker's Storm home, JDK and options if it is ready, and otherwise requests its creation. It does not block and
+// reports no errors, because a worker can start without an archive.
+func (a *archives) find(cmd Command) *Archive {
+	if cmd.release().Entry != "" { // Its class path is not the home's.
+		return nil
+	}
+	spec, err := newArchiveSpec(cmd.Host, slices.Concat(cmd.accessOptions(), objectLayout(cmd.jvmOptions(cmd.memory()))))
 	if err != nil {
 		a.log.Debug("no class-data archive possible", zap.Error(err))
 		return nil
@@ -113,7 +123,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-func newArchiveSpec(host Host) (archiveSpec, error) {
+func newArchiveSpec(host Host, options []string) (archiveSpec, error) {
 	java, err := exec.LookPath(host.java(host.StormVersion))
 	if err != nil {
 		return archiveSpec{}, err
@@ -131,7 +141,7 @@ func newArchiveSpec(host Host) (archiveSpec, error) {
 		}
 		return err
 	}
-	if _, err := fmt.Fprintln(sum, archiveFormat, len(classList)); err != nil {
+	if _, err := fmt.Fprintln(sum, archiveFormat, len(classList17), len(classList25), options); err != nil {
 		return archiveSpec{}, err
 	}
 	binary, err := filepath.EvalSymlinks(java)
@@ -149,7 +159,7 @@ func newArchiveSpec(host Host) (archiveSpec, error) {
 	if err := errors.Join(faults...); err != nil {
 		return archiveSpec{}, err
 	}
-	return archiveSpec{key: hex.EncodeToString(sum.Sum(nil)[:8]), java: binary, jars: jars}, nil
+	return archiveSpec{key: hex.EncodeToString(sum.Sum(nil)[:8]), java: binary, javaMajor: host.javaMajor(host.StormVersion), jars: jars, options: options}, nil
 }
 
 // run makes archives as they are asked for, until ctx ends.

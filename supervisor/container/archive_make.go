@@ -55,17 +55,15 @@ func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 	}
 	defer os.RemoveAll(work) //nolint:errcheck // what stays is removed by dropOld
 	list, archive := filepath.Join(work, "classes"), filepath.Join(work, "archive")
-	if err := os.WriteFile(list, []byte(allClasses(spec.java)), 0o600); err != nil {
+	if err := os.WriteFile(list, []byte(allClasses(spec)), 0o600); err != nil {
 		return err
 	}
 	classPath := strings.Join(spec.jars, ":")
-	// Only G1 puts objects of the JDK's own start into the archive; every collector can use them.
-	err := a.java(ctx, spec.java, work, "-Xshare:dump", "-XX:SharedClassListFile="+list, "-XX:SharedArchiveFile="+archive,
-		"-XX:+UseG1GC", "-Xmx256m", "-cp", classPath)
+	err := a.java(ctx, spec, work, "-Xshare:dump", "-XX:SharedClassListFile="+list, "-XX:SharedArchiveFile="+archive, "-cp", classPath)
 	if err != nil {
 		return err
 	}
-	if err := a.java(ctx, spec.java, work, "-Xshare:on", "-XX:SharedArchiveFile="+archive, "-cp", classPath+":"+work, "-version"); err != nil {
+	if err := a.java(ctx, spec, work, "-Xshare:on", "-XX:SharedArchiveFile="+archive, "-cp", classPath+":"+work, "-version"); err != nil {
 		return err
 	}
 	f, err := os.Open(archive)
@@ -84,20 +82,26 @@ func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 	return nil
 }
 
-// allClasses returns the JDK's own list of common classes, if it has one, together with classList.
-func allClasses(java string) string {
-	home, ours := filepath.Dir(filepath.Dir(java)), classList
-	// Our list was made with JDK 17. Its lines about lambdas name internals of that JDK, and JDK 21 crashes on them.
-	if release, err := os.ReadFile(filepath.Join(home, "release")); err == nil && !strings.Contains(string(release), `JAVA_VERSION="17`) {
+// allClasses returns the JDK's own list of common classes, if it has one, together with the list for the nearest release of Java.
+func allClasses(spec archiveSpec) string {
+	home := filepath.Dir(filepath.Dir(spec.java))
+	ours := classList17
+	if spec.javaMajor >= 25 {
+		ours = classList25
+	}
+	// The lines about lambdas name internals of the list's own JDK, and another one may crash on them.
+	if spec.javaMajor != 17 && spec.javaMajor != 25 {
 		ours = strings.Join(slices.DeleteFunc(strings.Split(ours, "\n"), func(line string) bool { return strings.HasPrefix(line, "@") }), "\n")
 	}
-	own, _ := os.ReadFile(filepath.Join(home, "lib", "classlist")) // Without it, classList still has the JDK classes of the reference version.
+	own, _ := os.ReadFile(filepath.Join(home, "lib", "classlist")) // Without it, our list still has the JDK classes that only Storm needs.
 	return strings.TrimSpace(strings.TrimSpace(string(own))+"\n"+ours) + "\n"
 }
 
 // java runs a JVM at the lowest priority, because workers may be starting at the same time.
-func (a *archives) java(ctx context.Context, java, dir string, args ...string) error {
-	cmd := exec.CommandContext(ctx, java, args...)
+func (a *archives) java(ctx context.Context, spec archiveSpec, dir string, args ...string) error {
+	// Only G1 puts objects of the JDK's own start into the archive, and most collectors can use them.
+	usual := []string{"-XX:+UseG1GC", "-Xmx256m"}
+	cmd := exec.CommandContext(ctx, spec.java, slices.Concat(args[:1], usual, spec.options, args[1:])...)
 	cmd.Dir, cmd.Env = dir, a.environ
 	output := &tailBuffer{}
 	cmd.Stdout, cmd.Stderr = output, output

@@ -10,10 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
@@ -37,7 +41,7 @@ func (s *site) storm(t *testing.T) {
 
 func (s *site) spec(t *testing.T) archiveSpec {
 	t.Helper()
-	spec, err := newArchiveSpec(s.host)
+	spec, err := newArchiveSpec(s.host, nil)
 	testbed.Must(t, err)
 	return spec
 }
@@ -58,7 +62,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, makesArchives, classData)
 	s.storm(t)
-	if a := s.archives.find(s.host); a != nil {
+	if a := s.archives.find(Command{Host: s.host}); a != nil {
 		t.Fatalf("found %+v before anything was made", a)
 	}
 	// Leftovers of a crash and old archives go when a new one is made.
@@ -72,11 +76,11 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	// A supervisor with a local directory of its own shares it.
 	second := newSite(t, makesArchives, classData, func(c *Config) { c.CacheDir = s.cfg.CacheDir })
 	second.host = s.host
-	second.archives.find(s.host)
+	second.archives.find(Command{Host: s.host})
 	s.run(t)
 	second.run(t)
 	var found *Archive
-	often.Until(t, "an archive", func() bool { found = s.archives.find(s.host); return found != nil })
+	often.Until(t, "an archive", func() bool { found = s.archives.find(Command{Host: s.host}); return found != nil })
 	lib := filepath.Join(s.host.StormHome, "lib-worker")
 	if len(found.Jars) != 2 || found.Jars[0] != filepath.Join(lib, "a.jar") || content(t, found.File) != "archive\n" {
 		t.Errorf("found %+v", found)
@@ -85,7 +89,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	if calls := s.calls(t); len(calls) != 2 {
 		t.Errorf("java was called with %v", calls)
 	}
-	if other := second.archives.find(second.host); other == nil || other.File != found.File {
+	if other := second.archives.find(Command{Host: second.host}); other == nil || other.File != found.File {
 		t.Errorf("the second supervisor found %+v, want %s", other, found.File)
 	}
 	entries, err := os.ReadDir(dir)
@@ -94,7 +98,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	}
 	// A jar that changed makes another archive necessary.
 	testbed.Must(t, os.WriteFile(filepath.Join(lib, "a.jar"), []byte("changed"), 0o600))
-	if a := s.archives.find(s.host); a != nil {
+	if a := s.archives.find(Command{Host: s.host}); a != nil {
 		t.Errorf("found %+v for other jars", a)
 	}
 }
@@ -108,7 +112,7 @@ func TestArchiveIsUsedAgain(t *testing.T) {
 	testbed.Must(t, s.archives.provide(t.Context(), spec))
 	old := time.Now().Add(-time.Hour)
 	testbed.Must(t, os.Chtimes(s.archives.file(spec), old, old))
-	if s.archives.find(s.host) == nil {
+	if s.archives.find(Command{Host: s.host}) == nil {
 		t.Fatal("no archive")
 	}
 	if info, err := os.Stat(s.archives.file(spec)); err != nil || !info.ModTime().After(old) {
@@ -191,12 +195,12 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			s := newSite(t, script, classData)
 			s.storm(t)
 			s.run(t)
-			s.archives.find(s.host)
+			s.archives.find(Command{Host: s.host})
 			spec := s.spec(t)
 			often.Until(t, "the failure", func() bool { return exists(s.archives.failed(spec)) })
 			calls := len(s.calls(t))
 			testbed.Must(t, s.archives.provide(t.Context(), spec))
-			if a := s.archives.find(s.host); a != nil || len(s.archives.wanted) != 0 || len(s.calls(t)) != calls {
+			if a := s.archives.find(Command{Host: s.host}); a != nil || len(s.archives.wanted) != 0 || len(s.calls(t)) != calls {
 				t.Errorf("tried again: %+v", a)
 			}
 			if text := content(t, s.archives.failed(spec)); !strings.Contains(text, "exit status 1") {
@@ -204,7 +208,7 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			}
 			// The failure expires, because a full disk may have caused it.
 			testbed.Must(t, os.Chtimes(s.archives.failed(spec), time.Time{}, time.Now().Add(-archiveRetry)))
-			s.archives.find(s.host)
+			s.archives.find(Command{Host: s.host})
 			often.Until(t, "another try", func() bool { return len(s.calls(t)) > calls })
 		})
 	}
@@ -239,7 +243,7 @@ func TestArchiveInterrupted(t *testing.T) {
 	s := newSite(t, `echo > "$(dirname "$0")/calls"; exec sleep 1000`, classData)
 	s.storm(t)
 	stop := s.run(t)
-	s.archives.find(s.host)
+	s.archives.find(Command{Host: s.host})
 	often.Until(t, "java", func() bool { return exists(filepath.Join(s.host.JavaHome, "bin", "calls")) })
 	stop()
 	spec := s.spec(t)
@@ -251,11 +255,11 @@ func TestArchiveInterrupted(t *testing.T) {
 func TestArchiveIsNotPossible(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, makesArchives, classData)
-	if a := s.archives.find(s.host); a != nil || len(s.archives.wanted) != 0 {
+	if a := s.archives.find(Command{Host: s.host}); a != nil || len(s.archives.wanted) != 0 {
 		t.Error("an archive of no jars is wanted")
 	}
 	s.host.JavaHome = "/none"
-	if a := s.archives.find(s.host); a != nil || len(s.archives.wanted) != 0 {
+	if a := s.archives.find(Command{Host: s.host}); a != nil || len(s.archives.wanted) != 0 {
 		t.Error("an archive of no JDK is wanted")
 	}
 }
@@ -271,17 +275,25 @@ func stormHome(t *testing.T) string {
 func TestArchiveOfStorm(t *testing.T) {
 	testbed.Long(t)
 	t.Parallel()
+	expectSharedClasses(t, "")
+}
+
+// expectSharedClasses does that for a worker with further JVM options, and expects none of Java's warnings about the libraries.
+func expectSharedClasses(t *testing.T, options string) {
+	t.Helper()
 	s := newSite(t, "", classData)
 	s.host.StormHome, s.host.JavaHome = stormHome(t), os.Getenv("JAVA_HOME")
-	s.cfg.Environ = os.Environ()
-	spec := s.spec(t)
+	runtime, err := stormhome.FindJava(t.Context(), "")
+	testbed.Must(t, err)
+	cmd := s.command()
+	cmd.Host.JavaVersions = map[string]int{"": runtime.Major}
+	cmd.Topology.Conf = config.Conf{config.TopologyWorkerChildopts: options}
+	s.archives.find(cmd)
+	spec := <-s.archives.wanted
 	testbed.Must(t, s.archives.provide(t.Context(), spec))
-	found := s.archives.find(s.host)
-	if found == nil {
+	if cmd.Archive = s.archives.find(cmd); cmd.Archive == nil {
 		t.Fatal("no archive was made")
 	}
-	cmd := s.command()
-	cmd.Host.StormHome, cmd.Archive = s.host.StormHome, found
 	args := build(t, cmd).Args
 	loads := filepath.Join(t.TempDir(), "loads")
 	// Without its arguments the worker's main ends at once.
@@ -292,8 +304,8 @@ func TestArchiveOfStorm(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	java := exec.CommandContext(ctx, spec.java, append([]string{"-Xlog:class+load:file=" + loads}, args[:i+1]...)...)
-	if out, err := java.CombinedOutput(); err == nil {
-		t.Logf("the worker ended well without arguments: %s", out)
+	if out, _ := java.CombinedOutput(); regexp.MustCompile(`Unsafe|native-access|\[cds\]`).Match(out) { // The worker fails without its arguments.
+		t.Errorf("Java warns:\n%s", out)
 	}
 	shared, others := 0, 0
 	for line := range strings.Lines(content(t, loads)) {
@@ -306,5 +318,23 @@ func TestArchiveOfStorm(t *testing.T) {
 	}
 	if shared < 100 || shared < 10*others {
 		t.Errorf("%d of Storm's classes come from the archive and %d do not", shared, others)
+	}
+}
+
+func TestObjectLayout(t *testing.T) {
+	t.Parallel()
+	const wide = "-XX:-UseCompressedOops"
+	for options, want := range map[string][]string{
+		"-Xmx768m -XX:+UseSerialGC":    nil,
+		"-Xmx768m -Xmx40G":             {wide},
+		"-Xmx40g -XX:MaxHeapSize=31g":  nil,
+		"-Xmx34359738368":              {wide},
+		"-XX:+UseZGC":                  {"-XX:-UseG1GC", "-XX:+UseZGC"},
+		"-XX:+UseZGC -XX:-UseZGC":      nil,
+		"-XX:+UseCompactObjectHeaders": {"-XX:+UnlockExperimentalVMOptions", "-XX:+UseCompactObjectHeaders"},
+	} {
+		if got := objectLayout(strings.Fields(options)); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", options, got, want)
+		}
 	}
 }

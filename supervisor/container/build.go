@@ -52,6 +52,7 @@ func (c Command) Build() (*Invocation, error) {
 		args = append(args, "-XX:+IgnoreUnrecognizedVMOptions")      // The default options of these releases are for Java 8.
 		args = append(args, "-D"+config.GustWorkerJavaFast+"=false") // It has not been tested on them, although it may link.
 	}
+	args = append(args, c.accessOptions()...)
 	args = append(args, archive...)
 	args = append(args, options...)
 	args = append(args,

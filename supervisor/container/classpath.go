@@ -79,15 +79,20 @@ func (c Command) frameworkClassPath(version string) (path []string, own bool, er
 // launcherClass prepares a JVM for what gust adds to a worker, and then runs the worker's own main class.
 const launcherClass = "io.github.guststream.launcher.Launcher"
 
+// oldestLauncherJava is the release for which that class is compiled.
+const oldestLauncherJava = 11
+
 // launcherArgs returns what precedes the worker's main class. A worker to which gust adds nothing starts exactly as on Storm.
 func (c Command) launcherArgs(release string) []string {
 	var options []string
 	if c.TwinJar != "" {
 		options = append(options, "--standby")
 	}
+	java := c.Host.javaMajor(release)
+	canLaunch := java == 0 || java >= oldestLauncherJava
 	if c.needsExtensions() {
 		options = append(options, "--extend")
-	} else if c.wantsExtensions() && stormversion.HasFastPath(release) {
+	} else if canLaunch && c.wantsExtensions() && stormversion.HasFastPath(release) {
 		options = append(options, "--try-extend")
 	}
 	if len(topology.DetoursOf(c.Topology.Conf)) > 0 {
@@ -175,7 +180,7 @@ func sharesClassData(options []string) bool {
 		for _, prefix := range []string{
 			"-Xshare", "-XX:SharedArchiveFile", "-XX:ArchiveClassesAtExit", "-XX:SharedClassListFile",
 			"-XX:DumpLoadedClassList", "-XX:+AutoCreateSharedArchive", "-XX:-UseSharedSpaces", "-XX:AOT",
-			"-Xbootclasspath", "--patch-module", "--upgrade-module-path", "--limit-modules",
+			"-XX:ObjectAlignmentInBytes", "-Xbootclasspath", "--patch-module", "--upgrade-module-path", "--limit-modules",
 		} {
 			if strings.HasPrefix(option, prefix) {
 				return true

@@ -139,7 +139,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	}
 	cmd = cmd.onOwnRelease()
 	if cmd.Program == "" && l.cfg.ClassData && cmd.Archive == nil && !cmd.NoArchive {
-		cmd.Archive = l.archives.find(cmd.Host)
+		cmd.Archive = l.archives.find(cmd)
 	}
 	path, invocation, user, err := l.resolve(&cmd)
 	if err != nil {
@@ -197,7 +197,7 @@ func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, u
 // archive exists or Config.ClassData is not set. It returns at once, and Run does the work.
 func (l *Launcher) PrepareClassData(host Host) {
 	if l.cfg.ClassData {
-		l.archives.find(host)
+		l.archives.find(Command{Host: host, Topology: Topology{Version: host.StormVersion}})
 	}
 }
 

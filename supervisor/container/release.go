@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -47,6 +48,11 @@ func (c Command) ChecksHostNames() bool {
 	setting := func(key string, usual bool) bool { return c.Topology.Conf.Bool(key, c.Host.Conf.Bool(key, usual)) }
 	return setting(config.StormMessagingNettyTlsEnable, false) && setting(config.StormMessagingNettyTlsHostnameVerification, true) &&
 		!stormversion.Parse(c.release().Version).Before(3, 1)
+}
+
+// accessOptions returns the stormhome.AccessOptions of the worker's Java.
+func (c Command) accessOptions() []string {
+	return stormhome.AccessOptions(c.Host.javaMajor(c.release().Version))
 }
 
 // java is the program that runs the workers of a release.

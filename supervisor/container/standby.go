@@ -86,7 +86,7 @@ func (l *Launcher) prepare(cmd Command) (*StandbyJVM, error) {
 		return nil, err
 	}
 	if l.cfg.ClassData && cmd.Archive == nil {
-		cmd.Archive = l.archives.find(cmd.Host)
+		cmd.Archive = l.archives.find(cmd)
 	}
 	host := cmd.Host
 	state := stamps(host)

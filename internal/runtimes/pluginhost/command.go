@@ -56,15 +56,15 @@ func (c *Config) timeout() time.Duration {
 	return time.Duration(c.Conf.Int(config.GustPluginsTimeoutSecs, 30)) * time.Second
 }
 
-func findRuntime(ctx context.Context, home, stormVersion string) (java string, classpath []string, err error) {
+func findRuntime(ctx context.Context, home, stormVersion string) (java stormhome.Java, classpath []string, err error) {
 	if home == "" {
-		return "", nil, errors.New(`there is no Storm home; lay one out with "gust storm-home", or name one with --storm-home`)
+		return java, nil, errors.New(`there is no Storm home; lay one out with "gust storm-home", or name one with --storm-home`)
 	}
 	if classpath, err = stormhome.ServerClasspath(home, stormVersion, true); err != nil {
-		return "", nil, err
+		return java, nil, err
 	}
-	found, err := stormhome.FindJava(ctx, stormVersion)
-	return found.Path, classpath, err
+	java, err = stormhome.FindJava(ctx, stormVersion)
+	return java, classpath, err
 }
 
 // commandLine writes the host's JAR and returns the command that runs it. It lists the JARs again for each start, so a restart picks up
@@ -81,10 +81,10 @@ func (c *Config) commandLine(ctx context.Context) ([]string, error) {
 	// An empty entry would put the working directory on the class path.
 	classpath = slices.DeleteFunc(slices.Concat([]string{jar}, classpath, []string{c.ConfDir}), func(entry string) bool { return entry == "" })
 	line := []string{
-		java, "-XX:+ExitOnOutOfMemoryError", "-Dorg.apache.logging.log4j.level=INFO", "-Dstorm.home=" + c.Home,
+		java.Path, "-XX:+ExitOnOutOfMemoryError", "-Dorg.apache.logging.log4j.level=INFO", "-Dstorm.home=" + c.Home,
 		"-Dstorm.log.dir=" + config.LogDir(c.Conf, c.Home),
 	}
-	line = append(line, c.Options...)
+	line = slices.Concat(line, stormhome.AccessOptions(java.Major), c.Options)
 	if text, ok := c.Conf[config.GustPluginsChildopts].(string); ok {
 		line = append(line, strings.Fields(text)...)
 	} else {

@@ -48,6 +48,15 @@ func CanCallNimbus(stormVersion string, java int) bool {
 	return java < 24 || !olderThan(stormVersion, 2, 8, 1)
 }
 
+// AccessOptions returns the options that let Storm's libraries use sun.misc.Unsafe and native code on a major version of Java. From Java 24
+// on, a JVM otherwise prints warnings about both.
+func AccessOptions(java int) []string {
+	if java < 24 {
+		return nil
+	}
+	return []string{"--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"}
+}
+
 // FindJava returns the Java of $JAVA_HOME, or else of the PATH, as Storm chooses it. The error says why that one cannot
 // run a Storm release, and what to do.
 func FindJava(ctx context.Context, stormVersion string) (Java, error) {
