@@ -152,7 +152,8 @@ demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and 
 	@scripts/setup --demo
 	@echo "demo: building gust, which takes a few minutes the first time"
 	@$(MAKE) -s build
-	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
+	@# On a Java before 25, the demo itself lays out Storm 2, and says why.
+	@"$${JAVA_HOME:+$$JAVA_HOME/bin/}java" -version 2>&1 | grep -qE 'version "(1[7-9]|2[0-4])' || scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
 	@scripts/demo
 
 dist: ## build archives, .deb, .rpm, the Python wheel and the chart into dist/ (FORMAT=deb for one format, TARGETS=linux/amd64 for one system)
