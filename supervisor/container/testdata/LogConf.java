@@ -9,7 +9,7 @@ import org.apache.storm.validation.ConfigValidation;
 public final class LogConf {
     public static void main(String[] keys) {
         Map<String, Object> conf = new HashMap<>();
-        conf.put("storm.zookeeper.ssl.keystore.password", null);
+        conf.put("gust.tls.keystore.password", null);
         ConfigValidation.validateFields(conf);
         for (String key : keys) {
             conf.put(key, "sesame");
