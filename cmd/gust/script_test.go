@@ -75,6 +75,7 @@ func setupScript(env *testscript.Env) error {
 	testbed.Long(t)
 	testbed.NeedJava(t)
 	env.Setenv("STORM_HOME", testbed.Need(t, testbed.Home))
+	env.Setenv("STORM", testbed.Version)
 	env.Setenv("JAR", testbed.NeedPart(t, "build/topologies.jar", "make topologies"))
 	env.Setenv("MULTILANG", testbed.NeedMultilang(t))
 	env.Setenv("STATE_PYTHON", filepath.Join(root, "stateapi", "python"))

@@ -98,6 +98,8 @@
 //     passes here, not a ten-second timer. If all vanish together, none gets a fault.
 //   - Topologies are served in the given order, which Nimbus makes oldest first.
 //     Storm uses the order of a hash map, which depends on the Java release.
+//   - After one topology's unevenly filled slots are freed, the unplaced executors of
+//     all topologies are placed, as in Storm 2. Storm 3 places only that topology's.
 //   - Workers with keyed state that are placed in one pass are spread over as many
 //     nodes as possible, across topologies. Storm gives each worker the emptiest node.
 //     Large states of a lost node get more workers than were asked for (states.go).

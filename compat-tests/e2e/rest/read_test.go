@@ -55,8 +55,8 @@ func shape(into map[string][]string, path string, value any, isConf, namesAtTop 
 	}
 }
 
-// ofTheRecording are keys of a conf whose presence or type comes from the cluster and the topologies that were recorded.
-var ofTheRecording = []string{"drpc.servers", "topology.acker.executors"}
+// ofTheRecording are keys of a conf whose presence or type comes from the cluster and the topologies that were recorded, on Storm 2.
+var ofTheRecording = []string{"drpc.servers", "nimbus.supervisor.timeout.secs", "topology.acker.executors"}
 
 // optional are texts that Nimbus need not set. gust's scheduler says what it did, and a topology in Go has no version of Storm.
 var optional = regexp.MustCompile(`^(/topologies\[])?/(schedulerInfo|stormVersion)$`)

@@ -21,7 +21,9 @@ import (
 func (u *user) refuses(message string, args ...string) {
 	u.t.Helper()
 	status, said := u.run(args...)
-	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool { return strings.HasSuffix(line, " ...") })
+	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool {
+		return strings.HasSuffix(line, " ...") || strings.HasPrefix(line, "Taking Storm "+testbed.Storm2) // progress, and the choice on Java 17
+	})
 	if status != 1 || len(lines) != 1 || !regexp.MustCompile(message).MatchString(lines[0]) {
 		u.t.Errorf("%s: status %d, want 1 and one line that matches %s:\n%s", args, status, message, said)
 	}
@@ -76,7 +78,7 @@ func TestNoNetwork(t *testing.T) {
 	testbed.JVMs(t, 1)
 	u := newUser(t).withBinary()
 	u.offline = true
-	u.refuses(`cannot download Storm 3.2.0, because Maven does not reach its repository .*; check the network`, "gust", "storm-home")
+	u.refuses(`cannot download Storm [\d.]+, because Maven does not reach its repository .*; check the network`, "gust", "storm-home")
 }
 
 func TestReadOnlyHomeDirectory(t *testing.T) {

@@ -38,8 +38,12 @@ func newUser(t *testing.T) *user {
 	for _, own := range []string{u.home, u.path("tmp")} {
 		testbed.Must(t, os.Mkdir(own, 0o755), os.Chown(own, nobody, nobody))
 	}
+	// The user has the Java of the tests, which need not be the system's.
+	java, err := filepath.EvalSymlinks(testbed.NeedProgram(t, "java", "make setup"))
+	testbed.Must(t, err)
+	path := u.path("gust/bin") + ":" + filepath.Dir(java) + ":/usr/bin:/bin"
 	// Java takes the home directory from the account, not from HOME.
-	u.env = []string{"HOME=" + u.home, "TMPDIR=" + u.path("tmp"), "PATH=" + u.path("gust/bin") + ":/usr/bin:/bin", "MAVEN_OPTS=-Duser.home=" + u.home}
+	u.env = []string{"HOME=" + u.home, "TMPDIR=" + u.path("tmp"), "PATH=" + path, "MAVEN_OPTS=-Duser.home=" + u.home}
 	t.Cleanup(func() { testbed.Must(t, testbed.Sweep(dir)) })
 	return u
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/nimbus/scheduler/schedulertest"
 )
@@ -41,6 +43,9 @@ func TestPlacementCompat(t *testing.T) {
 	answers := stockjava.Ask(t, "java", "org.apache.storm.scheduler.SchedulerDriver", questions)
 
 	placed, different, thrown := 0, 0, 0
+	// A known difference: gust keeps the order in which Storm 2 serves several topologies, and Storm 3 has changed it.
+	storm3 := stormversion.Parse(testbed.Version).Major >= 3
+	reordered := 0
 	var recorded bytes.Buffer
 	for i, raw := range answers {
 		var fault struct{ Error string }
@@ -59,7 +64,11 @@ func TestPlacementCompat(t *testing.T) {
 			t.Fatalf("case %d: %v", i, err)
 		}
 		got := schedulertest.AnswerOf(out)
-		if diff := cmp.Diff(want, got); diff != "" {
+		switch diff := cmp.Diff(want, got); {
+		case diff == "":
+		case storm3 && severalTakeTurns(all[i].Input(), out):
+			reordered++
+		default:
 			different++
 			t.Errorf("case %d of seed %d, %s\nStorm -, gust +:\n%s", i, *seed, questions[i], diff)
 		}
@@ -71,6 +80,12 @@ func TestPlacementCompat(t *testing.T) {
 	if placed == 0 {
 		t.Fatal("the generated clusters hold no placement at all")
 	}
+	if storm3 && reordered == 0 {
+		t.Error("Storm 3's order makes no difference; remove the exception")
+	}
+	if reordered > len(all)/15 {
+		t.Errorf("%d of %d clusters with several topologies differ, which is more than the order explains", reordered, len(all))
+	}
 	if thrown > len(all)/10 {
 		t.Errorf("Storm itself failed on %d of %d clusters", thrown, len(all))
 	}
@@ -80,4 +95,15 @@ func TestPlacementCompat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// severalTakeTurns reports whether more than one topology has needed the scheduler in a pass.
+func severalTakeTurns(in scheduler.Input, out scheduler.Output) bool {
+	turns := 0
+	for i, outcome := range out.Topologies {
+		if outcome.Changed || outcome.Workers < in.Topologies[i].Workers {
+			turns++
+		}
+	}
+	return turns > 1
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/topology/topologytest"
 )
 
@@ -28,6 +31,10 @@ func TestTopologyCompat(t *testing.T) {
 	lines := make([][]byte, *cases)
 	for i := range all {
 		all[i] = topologytest.Generate(r)
+		if stormversion.Parse(testbed.Version).Major >= 3 { // A known difference: gust honours this key, which Storm 3 has removed.
+			delete(all[i].Nimbus, config.StormMetricsReporters)
+			delete(all[i].Conf, config.StormMetricsReporters)
+		}
 		var err error
 		if lines[i], err = all[i].Encode(ctx); err != nil {
 			t.Fatal(err)

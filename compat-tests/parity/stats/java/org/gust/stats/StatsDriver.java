@@ -65,7 +65,9 @@ public final class StatsDriver {
             for (List<Number> e : (List<List<Number>>) w.get("Executors")) {
                 assigned.add(new ExecutorInfo(e.get(0).intValue(), e.get(1).intValue()));
             }
-            ClusterWorkerHeartbeat beat = new GzipThriftSerializationDelegate()
+            GzipThriftSerializationDelegate delegate = new GzipThriftSerializationDelegate();
+            delegate.prepare(Map.of());
+            ClusterWorkerHeartbeat beat = delegate
                 .deserialize(Base64.getDecoder().decode((String) w.get("Beat")), ClusterWorkerHeartbeat.class);
             all.putAll(StatsUtil.convertExecutorBeats(ClusterUtils.convertExecutorBeats(assigned, beat)));
         }
