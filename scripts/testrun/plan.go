@@ -74,7 +74,7 @@ func scriptJobs(t tier) []job {
 	return slices.Concat(checks, []job{
 		script("Java library", "scripts/java-test", java),
 		script("Java library on Java 17", "scripts/java-test --java-17", java, inputMatch+"^scripts/jdk$"),
-		script("Java library on Storm "+testbed.Version, "scripts/java-test -Dgust.target=target/storm -Dstorm.version="+testbed.Version, java),
+		script("Java library on Storm "+testbed.Version, "scripts/java-test --storm-home=build/storm-home/"+testbed.Version, java),
 		pythonUnit,
 		script("Python packages on Python 3.9", "scripts/python-test --oldest", python, allCode),
 		script("Python package, live", "scripts/python-test -m live", python, allCode),

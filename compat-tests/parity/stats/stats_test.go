@@ -64,6 +64,14 @@ func TestSameNumbersAsStock(t *testing.T) {
 		if m.topology(t).Page(stats.AllTime, false).TopologyStats.WindowToAcked[":all-time"] == 0 {
 			t.Errorf("nothing is acked in the recording %s", m.Name)
 		}
+		for i, w := range m.Workers { // Storm 2 wrote these heartbeats, and Storm 3 reads only those that gust writes.
+			if w.Beat != nil {
+				var beat storm.ClusterWorkerHeartbeat
+				testbed.Must(t, cluster.Decode(t.Context(), w.Beat, &beat))
+				m.Workers[i].Beat, err = cluster.Encode(t.Context(), &beat)
+				testbed.Must(t, err)
+			}
+		}
 	}
 	r := rand.New(rand.NewPCG(*seed, 0))
 	for i := range *cases {

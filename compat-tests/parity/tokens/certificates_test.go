@@ -46,6 +46,6 @@ func tokensWithoutKerberos(t *testing.T) {
 	r.run(append([]string{"submit", "testdata/idle/idle.yaml"}, asAlice...)...)
 	r.run(append([]string{"storm", "jar", jar, "org.gust.compat.Steady", "steady", filepath.Join(r.dir, "out"), "topology.workers=1"}, asAlice...)...)
 	for _, name := range []string{"idle", "steady"} {
-		r.await("the worker of "+name+" to log in", func() bool { return home.Calls("permit alice sendSupervisorWorkerHeartbeat "+name) > 0 })
+		r.await("the worker of "+name+" to log in", func() bool { return home.Calls("permit alice sendSupervisorWorkerHeartbeat "+name) > 2 })
 	}
 }

@@ -22,6 +22,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/gust-stream/gust/compat-tests/internal/stockjava"
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"
 )
@@ -172,24 +174,27 @@ func TestKryoObjectsCompat(t *testing.T) {
 func TestKryoRegisteredCompat(t *testing.T) {
 	classes := []string{"java.util.TreeMap", "java.util.LinkedHashMap", "java.util.LinkedList"}
 	names := kryo.Registered(classes)
-	answers := ask(t, []string{
-		"register " + strings.Join(classes, ","),
-		"object 1801", "object 1901", "object 1a0001", "object 1b01",
-	})
+	first := 24
+	if stormversion.Parse(testbed.Version).Major >= 3 { // It registers two more classes of its own.
+		first += 2
+		names = kryo.RegisteredInStorm3(classes)
+	}
+	object := func(i int, rest string) string { return fmt.Sprintf("object %x%s", first+i, rest) }
+	answers := ask(t, []string{"register " + strings.Join(classes, ","), object(0, "01"), object(1, "01"), object(2, "0001"), object(3, "01")})
 	for i, want := range []string{"java.util.LinkedHashMap", "java.util.LinkedList", "java.util.TreeMap", ""} {
 		a := answers[i+1]
-		if names[uint32(24+i)] != want {
-			t.Errorf("class %d is %q, want %q", 24+i, names[uint32(24+i)], want)
+		if names[uint32(first+i)] != want {
+			t.Errorf("class %d is %q, want %q", first+i, names[uint32(first+i)], want)
 		}
 		switch {
 		case want == "":
-			if !strings.Contains(a.thrown, "unregistered class ID: 25") {
-				t.Errorf("class 27 of Java: %+v", a)
+			if !strings.Contains(a.thrown, fmt.Sprint("unregistered class ID: ", first+1)) {
+				t.Errorf("class %d of Java: %+v", first+i, a)
 			}
 		case a.thrown != "":
-			t.Errorf("class %d of Java, %s: %s", 24+i, want, a.thrown)
+			t.Errorf("class %d of Java, %s: %s", first+i, want, a.thrown)
 		case (a.text == "[]") != (want == "java.util.LinkedList"):
-			t.Errorf("class %d of Java is %s, want %s", 24+i, a.text, want)
+			t.Errorf("class %d of Java is %s, want %s", first+i, a.text, want)
 		}
 	}
 }

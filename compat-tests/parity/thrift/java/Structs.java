@@ -159,7 +159,12 @@ public final class Structs {
             if (free && (depth > DEEPEST || random.nextDouble() >= share)) {
                 continue;
             }
-            value.setFieldValue(field.getKey(), any(meta.valueMetaData, random, share, depth + 1));
+            Object drawn = any(meta.valueMetaData, random, share, depth + 1);
+            // gust keeps the time of a worker's heartbeat in 32 bits, as Storm 2 does.
+            if (drawn instanceof Long && type.getName().endsWith("WorkerHeartbeat") && meta.fieldName.equals("time_secs")) {
+                drawn = (long) ((Long) drawn).intValue();
+            }
+            value.setFieldValue(field.getKey(), drawn);
         }
         return value;
     }
