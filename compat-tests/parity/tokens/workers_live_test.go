@@ -29,7 +29,11 @@ const (
 	krb5Module = "com.sun.security.auth.module.Krb5LoginModule required doNotPrompt=true"
 )
 
-func TestWorkersUseTokensWithoutKerberos(t *testing.T) { tokensWithoutKerberos(t) }
+func TestWorkersUseTokensOverTLS(t *testing.T) { tokensWithoutKerberos(t, gustTransport) }
+
+func TestWorkersUseTokensWithoutKerberos(t *testing.T) {
+	tokensWithoutKerberos(t, authPackage+"digest.DigestSaslTransportPlugin")
+}
 
 // TestWorkersUseTokens runs a stock Java worker and a Go worker under Kerberos. The daemons' authorizer records its callers. A token
 // names "alice", whereas her own login is "alice@GUST.TEST" and that of the daemons is "storm/localhost@GUST.TEST".
