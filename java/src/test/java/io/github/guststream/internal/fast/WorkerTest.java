@@ -254,9 +254,10 @@ class WorkerTest {
         beat.set_time_secs_isSet(true);
         beat.set_uptime_secs(2);
         Seam.CLUSTER_STATE.<IStormClusterState>get(workers.executor(component).getWorkerData()).workerHeartbeat("id", "node", 0L, beat);
-        byte[] stored = Utils.serialize(workers.heartbeats.remove(0));
+        ClusterWorkerHeartbeat sent = workers.heartbeats.remove(0);
+        byte[] stored = Utils.serialize(sent);
         assertEquals(beat, Utils.deserialize(stored, ClusterWorkerHeartbeat.class));
-        return new String(Utils.gunzip(stored), StandardCharsets.ISO_8859_1);
+        return new String(Utils.thriftSerialize(sent), StandardCharsets.ISO_8859_1);
     }
 
     private static ExecutorQueue queue(Workers workers, String component) {

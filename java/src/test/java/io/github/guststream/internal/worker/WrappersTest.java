@@ -61,6 +61,7 @@ class WrappersTest {
     static void loadLibrary() throws Exception {
         Path root = Path.of(Extensions.class.getProtectionDomain().getCodeSource().getLocation().toURI());
         library = new ArrayList<>();
+        Class.forName("io.github.guststream.internal.analysis.Asm"); // It must define the parsers before anything loads them.
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.filter(path -> path.toString().endsWith(".class")).toList()) {
                 String name = root.relativize(file).toString().replace(File.separatorChar, '.').replaceFirst("\\.class$", "");
