@@ -61,7 +61,8 @@ func TestConfOfStorm2StaysValid(t *testing.T) {
 func TestDefaultsOfOneReleaseDoNotReachTheOther(t *testing.T) {
 	t.Parallel()
 	const delegates = "org.apache.storm.serialization."
-	const gzip, zstd = delegates + "GzipThriftSerializationDelegate", delegates + "ZstdBridgeThriftSerializationDelegate"
+	const gzip = delegates + "GzipThriftSerializationDelegate"
+	const zstd = delegates + "ZstdBridgeThriftSerializationDelegate"
 	for _, c := range []struct{ onNimbus, release, want string }{{zstd, "2.8.3", gzip}, {gzip, "3.2.0", zstd}} {
 		dir := home(t, "lib-worker", c.release, StormMetaSerializationDelegate+": "+c.want)
 		conf, err := ForRelease(Conf{StormMetaSerializationDelegate: c.onNimbus, StormMessagingNettyTlsHostnameVerification: true}, dir+"/lib-worker/*")

@@ -30,7 +30,6 @@ func refusals(good, local string) map[string]refusal {
 		}
 	}
 	shuffle := &storm.Grouping{Shuffle: &storm.NullStruct{}}
-	version, three := "4.0.0", "1.2.3"
 	return map[string]refusal{
 		"Name":             {name: "a/b", want: `Topology name 'a/b' is not valid. It can't be null and it must match ^[^/.:\\]+$`},
 		"EmptyName":        {name: "", want: "Topology name '' is not valid"},
@@ -57,8 +56,8 @@ func refusals(good, local string) map[string]refusal {
 			text := `{"topology.component.resources.onheap.memory.mb":4096}`
 			common(t, "count").JSONConf = &text
 		}, want: "TOPOLOGY_WORKER_MAX_HEAP_SIZE_MB"},
-		"OtherMajorVersion": {change: func(t *storm.StormTopology) { t.StormVersion = &version }, want: "storm version 4.0.0"},
-		"OldMajorVersion":   {change: func(t *storm.StormTopology) { t.StormVersion = &three }, want: "storm version 1.2.3"},
+		"OtherMajorVersion": {change: func(t *storm.StormTopology) { t.StormVersion = new("4.0.0") }, want: "storm version 4.0.0"},
+		"OldMajorVersion":   {change: func(t *storm.StormTopology) { t.StormVersion = new("1.2.3") }, want: "storm version 1.2.3"},
 		"Strategy":          {conf: `{"topology.scheduler.strategy":"com.evil.Strategy"}`, want: "com.evil.Strategy"},
 		"BlobMissing":       {conf: `{"topology.blobstore.map":{"nokey":{}}}`, want: "Key not found: nokey"},
 		"DependencyMissing": {change: func(t *storm.StormTopology) { t.DependencyJars = []string{"dep-x"} }, want: "Key not found: dep-x"},

@@ -15,6 +15,9 @@ import (
 	"slices"
 
 	"github.com/apache/thrift/lib/go/thrift"
+
+	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // canonical returns an encoded struct with its fields in the order of their
@@ -126,8 +129,11 @@ func (r *reader) fields() ([]byte, error) {
 		}
 		n := int16(binary.BigEndian.Uint16(id))
 		if first, twice := byID[n]; twice {
-			// gust writes a heartbeat's time once more as i64, for Storm 3. Storm 2 skips that field.
+			// gust writes a heartbeat's time once more as i64, for Storm 3. Each release keeps the field of its own type.
 			if wide, err := r.take(8); err == nil && kind[0] == thrift.I64 && bytes.HasSuffix(first, wide[4:]) {
+				if stormversion.Parse(testbed.Version).Major >= 3 {
+					byID[n] = slices.Concat(kind, id, wide)
+				}
 				continue
 			}
 			return nil, fmt.Errorf("field %d comes twice", n)
