@@ -237,7 +237,7 @@ compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
 	@scripts/compat record
 
-bench: build released storm-home storm-stock storm-redis kafka kdc flink connector-parts topologies multilang-children ui-modules $(KUBERNETES_BENCH_PARTS) ## stock Storm and gust side by side, ratios printed (ARGS='--rows readme')
+bench: build released storm-home storm2 storm-stock storm-redis kafka kdc flink connector-parts topologies multilang-children ui-modules $(KUBERNETES_BENCH_PARTS) ## stock Storm and gust side by side, ratios printed (ARGS='--rows readme')
 	@scripts/bench $(ARGS)
 
 soak: build storm-home topologies kafka crawler ## four applications through routine operation for 90 minutes (ARGS='DURATION SEED')

@@ -33,6 +33,8 @@ const (
 	settled = 5 * time.Second
 	// archiveLimit is how long gust gets to make its class-data archive, once, before it is measured.
 	archiveLimit = time.Minute
+	// onStorm2 names the side on which gust has a Storm home of Storm 2, and the same Java.
+	onStorm2 = "gust-on-storm2"
 )
 
 func workers() Group {
@@ -49,6 +51,14 @@ func workers() Group {
 				Unit: report.Seconds, Factor: 0.6, Target: "at most 0.6",
 			},
 			{
+				ID: "jar-storm2", Title: "the same as jar, against gust on Storm " + testbed.Storm2, Stock: "jar " + onStorm2, Gust: "jar gust",
+				Unit: report.Seconds, Factor: 1, Target: "at most 1",
+			},
+			{
+				ID: "worker-kill-storm2", Title: "the same as worker-kill, against gust on Storm " + testbed.Storm2, Stock: "worker-kill " + onStorm2,
+				Gust: "worker-kill gust", Unit: report.Seconds, Factor: 1, Target: "at most 1",
+			},
+			{
 				ID: "worker-kill-twin", Title: "kill -9 of a worker until tuples are acked again, gust with a twin", Stock: "worker-kill stock",
 				Gust: "worker-kill gust with a twin", Unit: report.Seconds, Factor: 0.4, Target: "at most 0.4",
 			},
@@ -61,6 +71,8 @@ func workers() Group {
 type side struct {
 	*Run
 	*rig.Cluster
+	// name is that of its series.
+	name              string
 	nimbus            *leader.Nimbus
 	workers, archived int
 }
@@ -69,17 +81,11 @@ func measureWorkers(ctx context.Context, r *Run) error {
 	if err := r.recordTopology(ctx); err != nil {
 		return err
 	}
-	var sides []*side
-	for _, kind := range []rig.Kind{rig.Stock, rig.Gust} {
-		if r.skips(kind) {
-			continue
-		}
-		c, err := r.Site.NewCluster(kind, "workers-"+string(kind), rig.Shape{Slots: 2, FastPath: true})
-		if err != nil {
-			return err
-		}
-		s := &side{Run: r, Cluster: c}
-		sides = append(sides, s)
+	sides, err := workerSides(r)
+	if err != nil {
+		return err
+	}
+	for _, s := range sides {
 		// A first worker warms the files that JVMs read, and has gust make its archive.
 		if err := s.turn(ctx, s.warm); err != nil {
 			return err
@@ -93,7 +99,7 @@ func measureWorkers(ctx context.Context, r *Run) error {
 		}
 	}
 	for _, s := range sides {
-		if s.Kind.IsGust() {
+		if s.name == string(rig.Gust) {
 			remark := fmt.Sprintf("%d of %d workers of gust ran with its class-data archive", s.archived, s.workers)
 			r.note("jar", "%s", remark)
 			r.note("worker-kill", "%s", remark)
@@ -103,6 +109,31 @@ func measureWorkers(ctx context.Context, r *Run) error {
 		return nil
 	}
 	return measureStandbyJVM(ctx, r)
+}
+
+// workerSides returns the clusters that the wanted rows compare.
+func workerSides(r *Run) (sides []*side, _ error) {
+	add := func(site *rig.Site, kind rig.Kind, name string) error {
+		if r.skips(kind) {
+			return nil
+		}
+		c, err := site.NewCluster(kind, "workers-"+name, rig.Shape{Slots: 2, FastPath: true})
+		sides = append(sides, &side{Run: r, Cluster: c, name: name})
+		return err
+	}
+	if err := errors.Join(add(r.Site, rig.Stock, string(rig.Stock)), add(r.Site, rig.Gust, string(rig.Gust))); err != nil {
+		return nil, err
+	}
+	if !r.Wanted["jar-storm2"] && !r.Wanted["worker-kill-storm2"] {
+		return sides, nil
+	}
+	older := *r.Site
+	var err error
+	if older.Home, err = testbed.Find("", "build/storm-home/"+testbed.Storm2, "lib-worker", "make storm2"); err != nil {
+		return nil, err
+	}
+	err = add(&older, rig.Gust, onStorm2)
+	return sides, err
 }
 
 // turn starts the cluster, does its work and stops it, under the lock.
@@ -158,7 +189,7 @@ func (s *side) measure(ctx context.Context, rep int) error {
 	if err := pause(ctx, steady); err != nil {
 		return err
 	}
-	if err := s.killWorker(ctx, rep, name, "worker-kill "+string(s.Kind)); err != nil {
+	if err := s.killWorker(ctx, rep, name, "worker-kill "+s.name); err != nil {
 		return err
 	}
 	return kill(ctx, s.Cluster, s.nimbus, name)
@@ -197,9 +228,9 @@ func (s *side) jar(ctx context.Context, rep int, name string) error {
 	}
 	s.count(stamp)
 	took := stamp.First.Sub(began)
-	s.Samples.AddTime("jar "+string(s.Kind), took)
+	s.Samples.AddTime("jar "+s.name, took)
 	s.Say("run %d: %s: storm jar until acked %.2f s (the command ended after %.2f, a worker was seen after %.2f, its spout opened after %.2f)",
-		rep+1, s.Kind, took.Seconds(), client.Seconds(), at.Sub(began).Seconds(), stamp.Opened.Sub(began).Seconds())
+		rep+1, s.name, took.Seconds(), client.Seconds(), at.Sub(began).Seconds(), stamp.Opened.Sub(began).Seconds())
 	return nil
 }
 
@@ -238,9 +269,9 @@ func (s *side) killWorker(ctx context.Context, rep int, name, series string) err
 	s.count(stamp)
 	took := stamp.First.Sub(began)
 	s.Samples.AddTime(series, took)
-	s.Samples.AddTime("worker-start "+string(s.Kind), stamp.First.Sub(at))
+	s.Samples.AddTime("worker-start "+s.name, stamp.First.Sub(at))
 	s.Say("run %d: %s: kill of a worker until acked %.2f s (a worker was seen after %.3f, its spout opened after %.2f)",
-		rep+1, s.Kind, took.Seconds(), at.Sub(began).Seconds(), stamp.Opened.Sub(began).Seconds())
+		rep+1, s.name, took.Seconds(), at.Sub(began).Seconds(), stamp.Opened.Sub(began).Seconds())
 	return nil
 }
 
