@@ -5,6 +5,7 @@
 package nimbus_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
@@ -79,6 +80,23 @@ func TestAClusterOfAnEarlierReleaseKeepsStorm2(t *testing.T) {
 	c := site.Client(t)
 	err := c.SubmitTopology(t.Context(), "missed", nimbustest.Upload(t, c), `{"gust.storm.version": "default"}`, nimbustest.WordCount(1, 1, 1))
 	expectError(t, err, "the default of this cluster is Storm 2.8.3")
+}
+
+func TestAnUnreadableDefaultStormIsDerivedAgain(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: packaged("3.2.0", "")})
+	nimbustest.Submit(t, site.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))
+	nodes := site.State.Nodes()
+	good, err := nodes.Get(t.Context(), "/gust-default-storm")
+	testbed.Must(t, err)
+	flipped := slices.Clone(good)
+	flipped[len(flipped)/2] ^= 4
+	for when, data := range map[string][]byte{"after a truncation": good[:len(good)/2], "after a flipped bit": flipped} {
+		site.StopNimbus()
+		testbed.Must(t, nodes.Set(t.Context(), "/gust-default-storm", data))
+		site.StartNimbus(t, packaged("2.8.3", ""))
+		expectDefaultStorm(t, site, when, "3.2.0")
+	}
 }
 
 func TestASubmitThatNoSupervisorCanRunIsRefused(t *testing.T) {

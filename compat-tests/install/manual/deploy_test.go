@@ -167,7 +167,7 @@ func (h *host) logInAndOut() {
 	h.run("touch /dev/shm/of-ada")
 	for _, name := range []string{"storm", "ada"} {
 		h.run("sudo systemd-run --quiet --wait --property PAMName=login --uid " + name + " sh -c 'test -n \"$$XDG_SESSION_ID\"'")
-		h.awaitOutput("loginctl list-sessions --no-legend", "^$")
+		h.awaitOutput("loginctl list-sessions --no-legend | sed '/ manager /d'", "^$") // A lingering user keeps the session of its service manager.
 	}
 	h.awaitOutput("test ! -e /dev/shm/of-ada", "^$")
 }

@@ -93,7 +93,7 @@ func TestUpgradeKeepsTheStormOfASecuredCluster(t *testing.T) {
 			awaitAcks(nodes...)
 		})
 	}
-	expect(t, desk.run("storm remoteconfvalue gust.storm.version"), `2\.8\.3`)
+	expect(t, desk.run("storm classpath"), `/releases/2\.8\.3/lib-worker/storm-client`)
 	goesOn := func(what, pattern string, action func()) {
 		t.Helper()
 		before := restoredCows(nodes...)

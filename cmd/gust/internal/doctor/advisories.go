@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/jarparts"
 	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 )
 
 // versionNumbers holds the three numbers of a version.
@@ -110,6 +111,9 @@ func (a advisory) affects(r versionNumbers) bool {
 	return r.before(a.fixed) && !slices.ContainsFunc(a.backports, func(b versionNumbers) bool { return r[0] == b[0] && r[1] == b[1] && !r.before(b) })
 }
 
+// advisoriesOf begins the subject of a release's finding.
+const advisoriesOf = "known vulnerabilities of Storm "
+
 // checkAdvisories warns of each vulnerable Storm release on this machine.
 func checkAdvisories(in Input) (findings []Finding) {
 	if !in.runs(config.DaemonNimbus | config.DaemonSupervisor) {
@@ -126,13 +130,19 @@ func checkAdvisories(in Input) (findings []Finding) {
 			findings = append(findings, judgeAdvisories(version, dirs, key)...)
 		}
 	}
+	for i := range findings {
+		if findings[i].Subject == advisoriesOf+stormhome.Storm2 && stormhome.Releases(in.Sources.StormHome) != nil {
+			findings[i].Action = "Move the topologies to Storm 3, which this Storm home has too, as docs/operate/upgrade.md describes. " +
+				"Until then, close the workers' ports to untrusted hosts."
+		}
+	}
 	return findings
 }
 
 // judgeAdvisories returns at most one finding for the release whose JARs are in dirs. setting is what selects that release.
 // serverDirs have the JARs that only its client and plug-ins get.
 func judgeAdvisories(version string, dirs []string, setting string, serverDirs ...string) []Finding {
-	f := Finding{Area: Security, Subject: "known vulnerabilities of Storm " + version, Verdict: Works}
+	f := Finding{Area: Security, Subject: advisoriesOf + version, Verdict: Works}
 	action := `Run "gust storm-home VERSION --dir DIR" for a release with the fixes, name it in ` + setting + ", and restart the daemons and workers. " +
 		"Storm 3 needs Java 25. A topology runs only on the major release that submitted it, so keep the old one in " +
 		config.SupervisorWorkerVersionClasspathMap + " until all have been submitted again. Until then, close the workers' ports to untrusted hosts."

@@ -124,8 +124,11 @@ func (s snapshot) judgeAccess() Finding {
 	if s.isGust() {
 		kind = "gust"
 	}
-	return Finding{Area: Cluster, Subject: "Nimbus", Verdict: Works, Detail: fmt.Sprintf("%s at %s (supervisors: %d, topologies: %d)",
-		kind, s.addr, len(s.summary.Supervisors), len(s.summary.Topologies))}
+	detail := fmt.Sprintf("%s at %s (supervisors: %d, topologies: %d)", kind, s.addr, len(s.summary.Supervisors), len(s.summary.Topologies))
+	if version := s.conf.String(config.GustStormVersion, ""); version != "" {
+		detail += ", with Storm " + version + " as its default"
+	}
+	return Finding{Area: Cluster, Subject: "Nimbus", Verdict: Works, Detail: detail}
 }
 
 // judge returns the findings about the cluster, and whether one of its topologies needs Java. java is this machine's, or 0.
