@@ -200,8 +200,11 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			often.Until(t, "the failure", func() bool { return exists(s.archives.failed(spec)) })
 			calls := len(s.calls(t))
 			testbed.Must(t, s.archives.provide(t.Context(), spec))
-			if a := s.archives.find(Command{Host: s.host}); a != nil || len(s.archives.wanted) != 0 || len(s.calls(t)) != calls {
-				t.Errorf("tried again: %+v", a)
+			if a := s.archives.find(Command{Host: s.host}); a != nil || len(s.archives.wanted) != 0 {
+				t.Errorf("found %+v, or asked for it again", a)
+			}
+			if len(s.calls(t)) != calls {
+				t.Errorf("tried again: %v", s.calls(t))
 			}
 			if text := content(t, s.archives.failed(spec)); !strings.Contains(text, "exit status 1") {
 				t.Errorf("remembered %q", text)
@@ -291,7 +294,8 @@ func expectSharedClasses(t *testing.T, options string) {
 	s.archives.find(cmd)
 	spec := <-s.archives.wanted
 	testbed.Must(t, s.archives.provide(t.Context(), spec))
-	if cmd.Archive = s.archives.find(cmd); cmd.Archive == nil {
+	cmd.Archive = s.archives.find(cmd)
+	if cmd.Archive == nil {
 		t.Fatal("no archive was made")
 	}
 	args := build(t, cmd).Args

@@ -53,6 +53,9 @@ func (c Command) Build() (*Invocation, error) {
 		args = append(args, "-D"+config.GustWorkerJavaFast+"=false") // It has not been tested on them, although it may link.
 	}
 	args = append(args, c.accessOptions()...)
+	if c.sharesLogin() {
+		args = append(args, "-Dgust.worker.share.login=true")
+	}
 	args = append(args, archive...)
 	args = append(args, options...)
 	args = append(args,

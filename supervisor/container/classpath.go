@@ -99,7 +99,8 @@ func (c Command) launcherArgs(release string) []string {
 		options = append(options, "--detours")
 	}
 	taps := c.Topology.Conf.Bool(config.GustWorkerJavaTap, c.Host.Conf.Bool(config.GustWorkerJavaTap, false))
-	if options == nil && (!taps || stormversion.Parse(release).Before(2, 0)) {
+	canTap := taps && !stormversion.Parse(release).Before(2, 0)
+	if options == nil && !canTap && !c.sharesLogin() {
 		return nil
 	}
 	return slices.Insert(options, 0, launcherClass)

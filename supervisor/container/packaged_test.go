@@ -14,7 +14,8 @@ import (
 
 func TestAWorkerRunsOnItsReleaseOfTheHome(t *testing.T) {
 	t.Parallel()
-	const two, three = "/storm/releases/2.8.3/lib-worker/*:/storm/extlib/*", "/storm/lib-common/*:/storm/lib-worker/*:/storm/extlib/*"
+	const two = "/storm/releases/2.8.3/lib-worker/*:/storm/extlib/*"
+	const three = "/storm/lib-common/*:/storm/lib-worker/*:/storm/extlib/*"
 	for name, c := range map[string]struct{ version, noted, classPath, java string }{
 		"Storm2":        {"2.6.4", "", two, "/jdk-21/bin/java"},
 		"Storm3":        {"3.2.0", "", three, "/jdk/bin/java"},

@@ -77,7 +77,8 @@ func TestUpgradeKeepsTheStormOfASecuredCluster(t *testing.T) {
 		h.run(useJava21 + "; sudo apt-get install /mnt/released/gust_*.deb")
 		all = append(all, h)
 	}
-	nodes, desk := all[:2], all[2]
+	nodes := all[:2]
+	desk := all[2]
 	startSecured(desk, "/etc/storm", names, nodes)
 	desk.awaitOutput("gust top --json", `"supervisors": 2`)
 	const submit = "storm jar app.jar com.example.WordCount words -c topology.workers=2"
@@ -136,7 +137,8 @@ func TestANewClusterOnJava21HasStorm2(t *testing.T) {
 }
 
 func TestDeployFromTheArchive(t *testing.T) {
-	l, p := newLab(t, "node1"), readPage(t, "docs/operate/deploy.md")
+	l := newLab(t, "node1")
+	p := readPage(t, "docs/operate/deploy.md")
 	h := l.boot("node1")
 	h.run(p.take("tar -x"))
 	p.blocks = nil // TestDeployPage runs the others.

@@ -50,7 +50,8 @@ func (m Machine) OtherJava(ctx context.Context, home string, w Workers) string {
 		return ""
 	}
 	installed, _ := filepath.Glob(filepath.Join(m.Root, "usr/lib/jvm/*/release")) // The pattern is valid.
-	best, newest := "", 0
+	best := ""
+	newest := 0
 	for _, file := range installed {
 		if java, err := w.Java(ctx, filepath.Dir(file)); err == nil && java.Major > newest {
 			best = filepath.Dir(file)

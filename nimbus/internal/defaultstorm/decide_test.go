@@ -68,7 +68,11 @@ func TestAnUpgradedClusterKeepsItsStorm(t *testing.T) {
 
 func TestASubmitChangesItsStormOnlyIfItAsks(t *testing.T) {
 	t.Parallel()
-	const two, three, routine = "2.8.3", "3.2.0", topology.DefaultStorm
+	const (
+		two     = "2.8.3"
+		three   = "3.2.0"
+		routine = topology.DefaultStorm
+	)
 	for name, c := range map[string]struct {
 		submit        submit
 		want, refusal string

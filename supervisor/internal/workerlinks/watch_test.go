@@ -138,7 +138,8 @@ func TestAWorkerIsUnconnectedUntilAConnectionLasts(t *testing.T) {
 		for _, link := range f.links(now) {
 			got = append(got, link.Supervisor)
 		}
-		if slices.Sort(got); !slices.Equal(got, step.want) {
+		slices.Sort(got)
+		if !slices.Equal(got, step.want) {
 			t.Fatalf("at step %d, the workers on %v are unconnected, want %v", i, got, step.want)
 		}
 	}

@@ -113,7 +113,8 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 	if err != nil {
 		return nil, err
 	}
-	cfg.BindHost, cfg.NoJava = bind, lacksJava(conf, sources)
+	cfg.BindHost = bind
+	cfg.NoJava = lacksJava(conf, sources)
 	cfg.Obstacles = command.Obstacles(conf, sources)
 	cfg.JavaVersions, cfg.GustVersion = command.JavaVersions(conf), command.ThisBuild().Version
 	cfg.InContainer = !dev && os.Getenv(containerVariable) != ""

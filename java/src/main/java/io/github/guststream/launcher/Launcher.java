@@ -19,6 +19,7 @@ public final class Launcher {
     private static final int OLDEST_JAVA = 17;
 
     private static boolean repaired;
+    private static boolean sharesLogin;
 
     private Launcher() {}
 
@@ -28,6 +29,10 @@ public final class Launcher {
             if (!repaired && Runtime.version().feature() >= OLDEST_JAVA && Arrays.asList(args).contains("--extend")) {
                 repaired = true;
                 Class.forName("io.github.guststream.internal.worker.OldZooKeeper").getMethod("repair").invoke(null);
+            }
+            if (!sharesLogin && Boolean.getBoolean("gust.worker.share.login")) {
+                sharesLogin = true;
+                shareLogin();
             }
             if (args[0].equals("--standby")) {
                 String[] afterRelease = args.clone();
@@ -60,6 +65,15 @@ public final class Launcher {
 
     private static void run(String[] command) throws ReflectiveOperationException {
         Class.forName(command[0]).getMethod("main", String[].class).invoke(null, (Object) Arrays.copyOfRange(command, 1, command.length));
+    }
+
+    private static void shareLogin() {
+        try {
+            Class.forName("io.github.guststream.internal.worker.WorkerLogin").getMethod("repair").invoke(null);
+        } catch (ReflectiveOperationException | LinkageError e) {
+            System.err.println("Only the main thread of this worker may have its tokens, because gust does not know its release of Storm: "
+                    + (e.getCause() == null ? e : e.getCause()));
+        }
     }
 
     private static void rehearse() {

@@ -55,7 +55,12 @@ public final class TlsTransportPlugin implements ITransportPlugin {
         try {
             // Storm has already made the TLS connection if the port is Nimbus's.
             TSocket encrypted = socket.getSocket() instanceof SSLSocket ? socket : encrypt(socket, serverHost);
-            return WorkerSubject.call(() -> logIn(encrypted, serverHost, asUser));
+            if (WorkerTokenClientCallbackHandler.findWorkerTokenInSubject(tokenType) == null) {
+                return encrypted;
+            }
+            ITransportPlugin login = new DigestSaslTransportPlugin();
+            login.prepare(tokenType, conf);
+            return login.connect(encrypted, serverHost, asUser);
         } catch (TTransportException e) {
             boolean openedByStorm = socket.getSocket() instanceof SSLSocket;
             socket.close();
@@ -65,16 +70,6 @@ public final class TlsTransportPlugin implements ITransportPlugin {
             }
             throw e;
         }
-    }
-
-    private TTransport logIn(TSocket encrypted, String serverHost, String asUser) throws IOException, TTransportException {
-        if (WorkerTokenClientCallbackHandler.findWorkerTokenInSubject(tokenType) == null) {
-            return encrypted;
-        }
-        WorkerSubject.remember();
-        ITransportPlugin login = new DigestSaslTransportPlugin();
-        login.prepare(tokenType, conf);
-        return login.connect(encrypted, serverHost, asUser);
     }
 
     private TSocket encrypt(TSocket transport, String host) throws IOException, TTransportException {
