@@ -82,7 +82,9 @@ func (m *maven) copy(ctx context.Context, out string, artifacts ...string) error
 
 // versionAmong returns the version of a library among the names of JARs, or "".
 func versionAmong(jars []string, library string) string {
-	at := slices.IndexFunc(jars, func(name string) bool { return strings.HasPrefix(name, library+"-") && artifact(name) == artifact(library) })
+	at := slices.IndexFunc(jars, func(name string) bool {
+		return strings.HasPrefix(name, library+"-") && artifact(name) == artifact(library)
+	})
 	if at < 0 {
 		return ""
 	}
