@@ -74,7 +74,7 @@ jobs:
       fail-fast: false
       matrix:
         # These are all areas in which "make test-rest" has jobs. A test in scripts/testrun checks the list.
-        area: [checks, core, dataflow, dataflow-clusters, faults, kubernetes, manual, parity, sites, state, state-clusters, takeover, workers]
+        area: [checks, core, dataflow, dataflow-clusters, faults, kubernetes, manual, parity, security, sites, state, state-clusters, takeover, workers]
     steps:
       - *clone
       - *trust
