@@ -37,7 +37,7 @@ func explainChildopts(conf Conf, key string) Explanation {
 // warnChildopts is like warnIdle for the keys of daemonChildopts.
 func warnChildopts(set, defaults Conf) (warnings []string) {
 	for _, key := range daemonChildopts() {
-		if same(set[key], defaults[key]) || isBuiltinDefault(key, set[key]) {
+		if same(set[key], defaults[key]) || IsBuiltinDefault(key, set[key]) {
 			continue
 		}
 		if e := explainChildopts(set, key); e.Effect == EffectNone {

@@ -66,7 +66,7 @@ func ForRelease(conf Conf, classPath string) (Conf, error) {
 		_, theirs := defaults[key]
 		added := InRelease(key, 3) && !InRelease(key, 2)
 		dropped := theirs || added || strings.Contains(fmt.Sprint(value), "org.apache.storm.")
-		if !dropped || !isBuiltinDefault(key, value) {
+		if !dropped || !IsBuiltinDefault(key, value) {
 			out[key] = value
 		}
 	}

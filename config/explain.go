@@ -62,7 +62,7 @@ func ExplainKey(conf Conf, key string, daemons Daemon) Explanation {
 			worst = e
 		}
 	}
-	if worst.Effect != EffectHonoured || nothing(conf[key]) || isBuiltinDefault(key, conf[key]) {
+	if worst.Effect != EffectHonoured || nothing(conf[key]) || IsBuiltinDefault(key, conf[key]) {
 		return worst
 	}
 	if slices.Contains(daemonChildopts(), key) {

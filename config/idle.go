@@ -26,7 +26,7 @@ func warnIdle(set, defaults Conf) []string {
 	for _, group := range idleGroups {
 		var names []string
 		for _, key := range group.keys {
-			if value := set[key]; !nothing(value) && !same(value, defaults[key]) && !isBuiltinDefault(key, value) {
+			if value := set[key]; !nothing(value) && !same(value, defaults[key]) && !IsBuiltinDefault(key, value) {
 				names = append(names, key)
 			}
 		}
@@ -42,8 +42,8 @@ func warnIdle(set, defaults Conf) []string {
 	return warnings
 }
 
-// isBuiltinDefault reports whether a value is the key's default in Storm 2 or in Storm 3.
-func isBuiltinDefault(key string, value any) bool {
+// IsBuiltinDefault reports whether a value is the key's default in Storm 2 or in Storm 3.
+func IsBuiltinDefault(key string, value any) bool {
 	spec, known := lookup(key)
 	return known && slices.ContainsFunc([]string{spec.def, spec.storm2Def}, func(text string) bool {
 		def, err := parseJSONValue([]byte(text))

@@ -42,6 +42,8 @@ type Topology struct {
 	// that is not healthy, such as "preparing", "starting" or "failed".
 	Version int    `json:"version,omitempty"`
 	Update  string `json:"update,omitempty"`
+	// Storm is the version of Storm that its Java workers ask for. It is empty if it has none, or if the version is unknown.
+	Storm string `json:"storm_version,omitempty"`
 	// Workers and Executors count those that are assigned, including system executors.
 	Workers   int `json:"workers"`
 	Executors int `json:"executors"`

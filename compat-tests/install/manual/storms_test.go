@@ -95,6 +95,7 @@ func TestUpgradeKeepsTheStormOfASecuredCluster(t *testing.T) {
 		})
 	}
 	expect(t, desk.run("storm classpath"), `/releases/2\.8\.3/lib-worker/storm-client`)
+	expect(t, desk.run("gust doctor || true"), `with Storm 2\.8\.3 as its default`)
 	goesOn := func(what, pattern string, action func()) {
 		t.Helper()
 		before := restoredCows(nodes...)
@@ -112,6 +113,7 @@ func TestUpgradeKeepsTheStormOfASecuredCluster(t *testing.T) {
 	goesOn("a routine update", onStorm2, func() { desk.run(update) })
 	p := readPage(t, "docs/operate/upgrade.md")
 	goesOn("the move", onStorm3, func() { desk.run(p.take("gust.storm.version")) })
+	expect(t, desk.run("gust topology words"), `on Storm 3\.2\.0`)
 	if out, succeeded := desk.try(update); succeeded || !strings.Contains(out, "would move it to Storm 2.8.3") {
 		t.Errorf("an update that does not name its Storm is not refused:\n%s", out)
 	}

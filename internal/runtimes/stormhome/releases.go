@@ -10,6 +10,8 @@ package stormhome
 import (
 	"path/filepath"
 	"slices"
+
+	"github.com/gust-stream/gust/internal/format/stormversion"
 )
 
 const releasesDir = "releases"
@@ -33,6 +35,11 @@ func Releases(home string) []string {
 		return slices.Insert(older, 0, own)
 	}
 	return nil
+}
+
+// Provides reports whether a release meets a request for a version: it has the same first two numbers, and is no older.
+func Provides(release, wanted string) bool {
+	return stormversion.Compare(release, wanted) == 0 && !olderThan(release, numbers(wanted)...)
 }
 
 // Libraries returns the directory that has the lib and lib-worker of a release of a home.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
@@ -104,10 +105,10 @@ func (s submit) release() (string, error) {
 		return cmp.Or(s.asked, s.running, s.cluster), nil
 	}
 	major := stormversion.Parse(s.client).Major
+	isChosen := s.asked != "" && s.asked != topology.DefaultStorm
 	switch {
-	case s.asked == "":
-	case s.asked != topology.DefaultStorm:
-		if stormversion.Parse(s.asked) != stormversion.Parse(s.client) {
+	case isChosen:
+		if !stormhome.Provides(s.client, s.asked) {
 			return "", fmt.Errorf("%s asks for Storm %.50s, but the client is of Storm %.50s; submit with that release, or remove the key",
 				config.GustStormVersion, s.asked, s.client)
 		}
@@ -116,6 +117,7 @@ func (s submit) release() (string, error) {
 			return "", fmt.Errorf("the topology runs on Storm %.50s, and this update would move it to Storm %.50s; add -c %s=%[1]s to keep it there, "+
 				"or -c %[3]s=%[2]s to move it", s.running, s.client, config.GustStormVersion)
 		}
+	case s.asked == "": // The client has only one release.
 	case s.cluster != "" && major > stormversion.Parse(s.cluster).Major:
 		return "", fmt.Errorf("the default of this cluster is Storm %s, and the client has used Storm %.50s; add -c %s=%[1]s to use the default, "+
 			"or -c %[3]s=%[2]s to use the newer release", s.cluster, s.client, config.GustStormVersion)
@@ -137,9 +139,9 @@ func (c Config) checkVersion(version string) error {
 		return fmt.Errorf("%s: %w", config.GustStormVersion, err)
 	}
 	known := slices.AppendSeq(slices.Clone(c.Releases), maps.Keys(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap)))
-	if len(c.Releases) == 0 || slices.ContainsFunc(known, func(own string) bool { return stormversion.Compare(own, version) == 0 }) {
+	if len(c.Releases) == 0 || slices.ContainsFunc(known, func(own string) bool { return stormhome.Provides(own, version) }) {
 		return nil
 	}
 	slices.Sort(known)
-	return fmt.Errorf("%s asks for Storm %s, but Nimbus has only %v", config.GustStormVersion, version, slices.Compact(known))
+	return fmt.Errorf("%s asks for Storm %s, but Nimbus has only %s", config.GustStormVersion, version, strings.Join(slices.Compact(known), " and "))
 }

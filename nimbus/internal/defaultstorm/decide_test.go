@@ -81,7 +81,9 @@ func TestASubmitChangesItsStormOnlyIfItAsks(t *testing.T) {
 		"RoutineAfterAMove":     {submit{client: two, asked: routine, running: three, cluster: two}, "", "add -c gust.storm.version=3.2.0 to keep it there"},
 		"RoutineOnANewDefault":  {submit{client: three, asked: routine, running: two, cluster: three}, "", "-c gust.storm.version=3.2.0 to move it"},
 		"Move":                  {submit{client: three, asked: three, running: two, cluster: two}, three, ""},
-		"NamedHome":             {submit{client: three, running: two, cluster: two}, three, ""},
+		"NamedHome":             {submit{client: three, cluster: two}, three, ""},
+		"UpdateByAnOldClient":   {submit{client: two, running: three, cluster: three}, "", "would move it to Storm 2.8.3"},
+		"NewerPatch":            {submit{client: two, asked: "2.8.6", cluster: two}, "", "the client is of Storm 2.8.3"},
 		"DefaultMissed":         {submit{client: three, asked: routine, cluster: two}, "", "the default of this cluster is Storm 2.8.3"},
 		"OlderClient":           {submit{client: two, asked: routine, cluster: three}, two, ""},
 		"AnotherThanTheClients": {submit{client: two, asked: three, cluster: two}, "", "the client is of Storm 2.8.3"},
@@ -101,7 +103,7 @@ func TestASubmitChangesItsStormOnlyIfItAsks(t *testing.T) {
 
 func TestADefaultThatNimbusLacksIsRefused(t *testing.T) {
 	t.Parallel()
-	for version, want := range map[string]string{"2.8.9": "", "2.4.0": "", "3.1.0": "has only [2.4.0 2.8.3 3.2.0]", "three": "not a Storm version"} {
+	for version, want := range map[string]string{"2.8.1": "", "2.8.6": "has only", "2.4.0": "", "3.1.0": "has only 2.4.0 and 2.8.3 and 3.2.0", "three": "not a Storm version"} {
 		err := Config{Releases: []string{"3.2.0", "2.8.3"}, Conf: config.Conf{
 			config.GustStormVersion: version, config.SupervisorWorkerVersionClasspathMap: map[string]any{"2.4.0": "/opt/*"},
 		}}.Check()

@@ -15,8 +15,7 @@ import (
 
 // checkRunnable returns an error if the topology has Java workers in this site, and every supervisor has reported why it cannot start them.
 func checkRunnable(t *model.Topology, supervisors map[string]*storm.SupervisorInfo) error {
-	onJava := func(id storm.ExecutorID) bool { return !t.OnGo(id) }
-	if len(supervisors) == 0 || !slices.ContainsFunc(t.Executors, onJava) {
+	if len(supervisors) == 0 || !t.HasJavaWorkers() {
 		return nil
 	}
 	ids := slices.Sorted(maps.Keys(supervisors))

@@ -372,6 +372,9 @@ func shortened(text string) string {
 func (hm *Monitor) graphOf(t *model.Topology) *monitor.Flow {
 	f := rates.Graph(t.Code.User)
 	f.Topology, f.Problems = monitor.Topology{ID: t.ID, Name: t.Name(), Status: t.Base.Status.String(), Uptime: t.Uptime(hm.Now())}, []monitor.Problem{}
+	if t.HasJavaWorkers() {
+		f.Storm = t.StormVersion()
+	}
 	if t.Base.Status == storm.TopologyStatus_KILLED {
 		if at, planned := hm.Scheduling.RemovalTime(t.ID); planned {
 			f.EndsAt = at.UnixMilli()

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
@@ -92,6 +93,11 @@ func chooseRelease(versions map[string]bool, home, wanted string) (version strin
 	}
 	release, found := stormversion.Choose(entries, home, wanted)
 	return release.Version, found
+}
+
+// HasJavaWorkers reports whether any of the topology's executors in this site runs on Java.
+func (t *Topology) HasJavaWorkers() bool {
+	return slices.ContainsFunc(t.Executors, func(id storm.ExecutorID) bool { return !t.OnGo(id) })
 }
 
 // StormVersion returns the version of Storm that a topology asks for, or "" if that is unknown or it is a dataflow.

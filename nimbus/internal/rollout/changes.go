@@ -49,7 +49,8 @@ func (c *Controller) compare(ctx context.Context, t *model.Topology, s *model.Su
 		before, _ = readJar(ctx, blob.File, false) // Without it, all files are new.
 	}
 	types := typeChanges(topology.StagesOf(t.Code.User), topology.StagesOf(s.State.Code.User), renamed)
-	changes := slices.Concat(types, fileChanges(before, files), shapeChanges(t, s.State), confChanges(t.Code.Conf, s.State.Code.Conf))
+	release, oldConf, newConf := releaseChange(t, s.State)
+	changes := slices.Concat(release, types, fileChanges(before, files), shapeChanges(t, s.State), confChanges(oldConf, newConf))
 	if more := len(changes) - maxChanges; more > 0 {
 		changes = append(changes[:maxChanges], fmt.Sprintf("%d more changes", more))
 	}
@@ -185,10 +186,32 @@ func definitionOf(user *storm.StormTopology, id string) []any {
 	return []any{object, inputs, streams, config.Merge(own, nil)}
 }
 
+// releaseChange describes a change of the release of Storm. It also returns both confs, without the keys that differ only because the two
+// releases have other defaults.
+func releaseChange(old, next *model.Topology) (lines []string, oldConf, newConf config.Conf) {
+	from := old.StormVersion()
+	to := next.StormVersion()
+	if from == "" || to == "" || from == to {
+		return nil, old.Code.Conf, next.Code.Conf
+	}
+	oldConf = maps.Clone(old.Code.Conf)
+	newConf = maps.Clone(next.Code.Conf)
+	isChosen := func(conf config.Conf, key string) bool {
+		return conf.Has(key) && !config.IsBuiltinDefault(key, conf[key])
+	}
+	for key := range config.Merge(oldConf, newConf) {
+		if !isChosen(oldConf, key) && !isChosen(newConf, key) {
+			delete(oldConf, key)
+			delete(newConf, key)
+		}
+	}
+	return []string{fmt.Sprintf("Storm: %s -> %s", from, to)}, oldConf, newConf
+}
+
 // confChanges describes the differences in the conf, without secrets and without the keys that Nimbus and clients set for each submit.
 func confChanges(old, next config.Conf) (lines []string) {
 	unmentioned := []string{
-		config.GustWindowBacklog,
+		config.GustWindowBacklog, config.GustStormVersion, config.SupervisorWorkerVersionClasspathMap, config.GustWorkerJavaHomeMap,
 		config.StormId, config.TopologyWorkers, config.StormZookeeperTopologyAuthPayload, config.GustStateWarnings, config.GustStateDrop,
 		config.GustStateFieldsStored, config.GustTopologyUpdate, config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed,
 		config.GustStateFieldsVersion, config.GustGatewayDetours, config.GustTopologySiteConfReplaced, config.GustKafkaPositionContinued,

@@ -7,7 +7,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -92,7 +91,7 @@ func WorkerJava(ctx context.Context, conf config.Conf, version string) (stormhom
 func Obstacles(conf config.Conf, sources config.Sources) map[string]string {
 	obstacles := map[string]string{}
 	if err := NeedHome(sources); err != nil {
-		obstacles[sources.StormVersion] = fmt.Sprint("there is ", err)
+		obstacles[sources.StormVersion] = err.Error()
 		return obstacles
 	}
 	for _, version := range slices.AppendSeq([]string{sources.StormVersion}, maps.Keys(conf.Map(config.SupervisorWorkerVersionClasspathMap))) {

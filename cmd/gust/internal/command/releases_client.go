@@ -39,7 +39,12 @@ func (s *Settings) LoadClient(ctx context.Context, dial Dialer) (conf config.Con
 		return conf, sources, false, err
 	}
 	if version == "" && dial != nil {
-		version = ofMajor(releases, clusterDefault(ctx, conf, dial))
+		theirs := clusterDefault(ctx, conf, dial)
+		if theirs == "" {
+			fmt.Fprintf(os.Stderr, "warning: Nimbus does not answer, so Storm %s is used in place of the cluster's default; -c %s names a release\n",
+				sources.StormVersion, config.GustStormVersion)
+		}
+		version = ofMajor(releases, theirs)
 	}
 	if version != "" && version != sources.StormVersion {
 		s.release = version
@@ -65,7 +70,7 @@ func namedRelease(conf config.Conf, sources config.Sources, releases []string) (
 	if releases == nil {
 		releases = []string{sources.StormVersion}
 	}
-	if version := ofLine(releases, named); version != "" {
+	if version := ofLine(releases, named); version != "" && stormhome.Provides(version, named) {
 		return version, nil
 	}
 	return "", fmt.Errorf("%s asks for Storm %s, but the Storm home %s has only %s; get that release with \"gust storm-home %[2]s\", "+

@@ -132,7 +132,7 @@ func checkAdvisories(in Input) (findings []Finding) {
 	}
 	for i := range findings {
 		if findings[i].Subject == advisoriesOf+stormhome.Storm2 && stormhome.Releases(in.Sources.StormHome) != nil {
-			findings[i].Action = "Move the topologies to Storm 3, which this Storm home has too, as docs/operate/upgrade.md describes. " +
+			findings[i].Action = "Move the topologies and the cluster's default to Storm 3, which this Storm home has too, as docs/operate/upgrade.md describes. " +
 				"Until then, close the workers' ports to untrusted hosts."
 		}
 	}

@@ -48,7 +48,7 @@ type JarLine struct {
 	ConfDir    string   // in place of the one that the conf was read from; "" keeps that
 	Quiet      bool     // what the JVM prints is shown only when it fails
 
-	followsDefault bool // the user has not chosen the release of Storm
+	release string // the value of gust.storm.version for the submit, or ""
 }
 
 const localCluster = "org.apache.storm.LocalCluster"
@@ -165,10 +165,15 @@ func (l *JarLine) Run(ctx context.Context) error {
 	} else {
 		defer os.Remove(l.provider) //nolint:errcheck // it is a temporary file
 	}
-	if overrides, _ := config.ParseOverrides(l.Options); l.Class != localCluster && overrides.Bool(config.GustTopologyUpdate, false) { // Load has checked them
+	if l.isUpdate() {
 		return l.runUpdate(ctx, conf, sources)
 	}
 	return l.runMain(ctx, conf, sources)
+}
+
+func (l *JarLine) isUpdate() bool {
+	overrides, _ := config.ParseOverrides(l.Options) // Load has checked them.
+	return l.Class != localCluster && overrides.Bool(config.GustTopologyUpdate, false)
 }
 
 // loadRelease reads the conf with the release of Storm that the main class is to run on.
@@ -183,7 +188,11 @@ func (l *JarLine) loadRelease(ctx context.Context) (config.Conf, config.Sources,
 	if err != nil {
 		return nil, sources, err
 	}
-	l.followsDefault = followsDefault && dial != nil
+	if followsDefault && dial != nil {
+		l.release = topology.DefaultStorm
+	} else if l.isUpdate() { // Nimbus lets an update change the topology's Storm only if it names the release.
+		l.release = sources.StormVersion
+	}
 	return conf, sources, command.NeedJava(ctx, sources)
 }
 
@@ -296,8 +305,8 @@ func (l *JarLine) command(ctx context.Context, conf config.Conf, sources config.
 		return nil, command.UsageError{Err: err}
 	}
 	termtext.PrintWarnings(os.Stderr, config.TopologyWarnings(overrides))
-	if l.followsDefault {
-		overrides = config.Merge(overrides, config.Conf{config.GustStormVersion: topology.DefaultStorm})
+	if l.release != "" {
+		overrides = config.Merge(overrides, config.Conf{config.GustStormVersion: l.release})
 	}
 	options, err := config.StormOptions(overrides)
 	if err != nil {

@@ -86,6 +86,9 @@ func topologyLines(t *monitor.Topology) []string {
 			figure(t.Emitted), figure(t.Acked), figure(t.Failed), latency, termtext.Time(t.Time))
 	}
 	size := termtext.Plural(t.Workers, "worker") + ", " + termtext.Plural(t.Executors, "executor")
+	if t.Storm != "" {
+		size += ", on Storm " + t.Storm
+	}
 	return []string{termtext.Linef("%s (%s): %s, %s", t.Name, t.ID, lifeOf(t), size), rates}
 }
 
