@@ -99,7 +99,7 @@ func startMachines(t *testing.T, o gustcluster.Options) *machines {
 	if err := s.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	m := &machines{site: s, bolts: &bolts{t: t, ctx: ctx, conf: filepath.Join(s.Dir, "conf"), out: t.TempDir()}}
+	m := &machines{site: s, bolts: &bolts{t: t, ctx: ctx, cluster: s, conf: filepath.Join(s.Dir, "conf"), out: t.TempDir()}}
 	m.workers = func() ([]int, error) {
 		workers, err := s.Workers()
 		pids := make([]int, 0, len(workers))
