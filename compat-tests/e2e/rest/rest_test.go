@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -99,7 +100,12 @@ func start(t *testing.T) *bed {
 	b.path = "topology/" + url.PathEscape(b.id)
 	b.await("tuples at every executor", func() bool {
 		for _, component := range []string{"spout", "split", "count", odd, "__acker"} {
-			for _, e := range list(b.get(b.path+"/component/"+url.PathEscape(component)+"?sys=true"), "executorStats") {
+			page := b.get(b.path + "/component/" + url.PathEscape(component) + "?sys=true")
+			reported := list(page, "executorStats") // It lacks the executors whose worker has not reported yet.
+			if len(reported) == 0 || strconv.Itoa(len(reported)) != text(page, "executors") {
+				return false
+			}
+			for _, e := range reported {
 				if text(e, "acked") == "0" {
 					return false
 				}
