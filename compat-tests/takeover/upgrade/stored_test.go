@@ -81,10 +81,11 @@ func eachArchiveSince(t *testing.T, version string, test func(t *testing.T, dir 
 	unpackEach(t, releasedapi.List(t, "releases")[slices.Index(releasedapi.Versions(t), version):], test)
 }
 
-// unpackEach runs a test on the archive of each release, and fails if one has none.
+// unpackEach runs a test on the archive of each release, and fails if one has none. An archive has fixed ports, so no two tests of this
+// package may run at once.
 func unpackEach(t *testing.T, releases []string, test func(t *testing.T, dir string)) {
 	t.Helper()
-	for _, release := range releases {
+	for _, release := range releasesInTier(t, releases) {
 		version, commit, _ := strings.Cut(release, " ")
 		t.Run(version, func(t *testing.T) {
 			dir := t.TempDir()
