@@ -28,7 +28,6 @@ func TestClassData(t *testing.T) {
 	found := jdks(t)
 	cache := t.TempDir() // the user's own one may hold archives already
 	t.Setenv("XDG_CACHE_HOME", cache)
-	cluster := gustcluster.NewDev(t)
 	var before []string
 	for _, feature := range supported {
 		home := found[feature]
@@ -36,8 +35,7 @@ func TestClassData(t *testing.T) {
 			continue
 		}
 		ok := t.Run("Java"+feature, func(t *testing.T) {
-			t.Setenv("JAVA_HOME", home)
-			s := open(t, cluster)
+			s := openOn(t, feature, home)
 			before = append(before, s.share(t, feature, cache, before))
 		})
 		if !ok {

@@ -66,9 +66,7 @@ func TestJDK(t *testing.T) {
 	for _, feature := range features {
 		t.Run("Java"+feature, func(t *testing.T) {
 			home := found[feature]
-			t.Setenv("JAVA_HOME", home)
-			cluster := gustcluster.NewDev(t)
-			s := open(t, cluster)
+			s := openOn(t, feature, home)
 			w := s.submit(t, "WordCount", "words", nil)
 			first := w.acking(t)
 			if got := w.facts(t, first); got.Java != feature {
@@ -78,4 +76,14 @@ func TestJDK(t *testing.T) {
 			w.acking(t, first)
 		})
 	}
+}
+
+// openOn starts a cluster on a JDK. One before Java 25 gets Storm 2.
+func openOn(t *testing.T, feature, home string) running {
+	t.Helper()
+	if feature != "25" {
+		testbed.UseStorm2(t)
+	}
+	t.Setenv("JAVA_HOME", home)
+	return open(t, gustcluster.NewDev(t))
 }

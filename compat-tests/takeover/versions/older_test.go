@@ -13,7 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
-	"github.com/gust-stream/gust/compat-tests/internal/harness"
 	"github.com/gust-stream/gust/compat-tests/takeover/versions/facts"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -61,6 +60,7 @@ func TestOlderHome(t *testing.T) {
 // TestOlderClient submits with the client of an older release to a gust whose Storm home is the reference release. The cut
 // is the oldest.
 func TestOlderClient(t *testing.T) {
+	testbed.UseStorm2(t)
 	cluster := gustcluster.NewDev(t)
 	s := open(t, cluster)
 	for _, version := range []string{"2.4.0", "2.6.4"} {
@@ -71,8 +71,8 @@ func TestOlderClient(t *testing.T) {
 			testbed.UseOlderStorm(t, version)
 			w := s.submit(t, "WordCount", "by-"+strings.ReplaceAll(version, ".", "-"), nil)
 			pid := w.acking(t)
-			if got := w.facts(t, pid); got.Storm != harness.Version {
-				t.Errorf("worker is Storm %s, want that of gust's home, %s", got.Storm, harness.Version)
+			if got := w.facts(t, pid); got.Storm != testbed.Storm2 {
+				t.Errorf("worker is Storm %s, want that of gust's home, %s", got.Storm, testbed.Storm2)
 			}
 			if _, err := s.ask(t).Ask(t.Context(), "kill", w.name, "0"); err != nil {
 				t.Fatalf("kill: %v", err)

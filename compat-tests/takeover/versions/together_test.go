@@ -49,7 +49,7 @@ func TestReleasesInOneCluster(t *testing.T) {
 	if _, err := os.Stat(java11); err != nil {
 		t.Fatalf("no Java 11 (make jres lays it out): %v", err)
 	}
-	versions := slices.Compact([]string{harness.Version, testbed.Storm2, "2.6.4", "2.4.0", "1.2.4"})
+	versions := slices.Compact([]string{harness.Version, testbed.Storm2, "2.4.0", "1.2.4"}) // The cluster has four slots.
 	more := []string{fmt.Sprintf("gust.worker.java.home.map: {1.2.4: %q}", java11), "supervisor.worker.version.classpath.map:"}
 	for _, version := range versions {
 		more = append(more, fmt.Sprintf("  %s: %q", version, filepath.Join(homes, version, "lib-worker", "*")))
