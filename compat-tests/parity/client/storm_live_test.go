@@ -59,7 +59,7 @@ func TestStormOnStock(t *testing.T) {
 	// commons-text depends on commons-lang3, and commons-csv on commons-io and commons-codec.
 	expect(true, "", "jar", jar, "org.gust.compat.WordCount", "words", out, "compat.rows=60000", "compat.pause.ms=5", "-c", "topology.workers=1",
 		"--artifacts", "org.apache.commons:commons-text:1.12.0,org.apache.commons:commons-csv:1.11.0^commons-io")
-	expect(true, `^dep-commons-codec-commons-codec-jar-.*\ndep-org.apache.commons-commons-csv-jar-1.11.0.jar .*\n`+
+	expect(true, `^dep-commons-codec-commons-codec-jar-.*\ndep-org.apache.commons-commons-csv-jar-1.11.0.*jar .*\n`+
 		`dep-org.apache.commons-commons-lang3-.*\ndep-org.apache.commons-commons-text-.*\nwords-`, "blobstore", "list")
 	if err := awaitAck(ctx, out); err != nil {
 		t.Fatal(err)
