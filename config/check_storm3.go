@@ -11,7 +11,7 @@ import (
 )
 
 func (r *refuser) zstdLevel(name string, v any) bool {
-	if !r.integer(name, v) {
+	if !r.simple(name, "java.lang.Integer", v) {
 		return false
 	}
 	if level, _, _ := numberParts(v); v != nil && (level < 1 || level > 19) {

@@ -70,10 +70,16 @@ func UseJava17(tb testing.TB) {
 	tb.Setenv("PATH", filepath.Join(home, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 }
 
+// Storm2Home returns the Storm home of Storm 2.8. The first release of gust does not start with the defaults of a later Storm.
+func Storm2Home(tb testing.TB) string {
+	tb.Helper()
+	return NeedPart(tb, "build/storm-home/"+Storm2, "make storm2")
+}
+
 // UseStorm2 makes Storm 2.8 the Storm home and the stock Storm, and Java 17 the JDK, of all processes that the test starts.
 func UseStorm2(tb testing.TB) {
 	tb.Helper()
-	tb.Setenv("GUST_STORM_HOME", NeedPart(tb, "build/storm-home/"+Storm2, "make storm2"))
+	tb.Setenv("GUST_STORM_HOME", Storm2Home(tb))
 	tb.Setenv("GUST_STORM_STOCK", NeedPart(tb, "build/storm-stock/"+Storm2, "make storm2"))
 	UseJava17(tb)
 }

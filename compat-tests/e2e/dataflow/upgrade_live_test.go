@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // awaitLabel waits until some supervisor reports that an operator has a checkpoint, or until none does.
@@ -63,7 +64,7 @@ func TestUpgrade(t *testing.T) {
 func TestClustersWithoutDataflowsRefuse(t *testing.T) {
 	oldest := releasedapi.Binary(t, releasedapi.First)
 	for want, o := range map[string]gustcluster.Options{
-		"a release of gust that has no dataflows": {Binary: oldest},
+		"a release of gust that has no dataflows": {Binary: oldest, Home: testbed.Storm2Home(t)},
 		"this cluster runs Apache Storm":          {Stock: map[string]bool{gustcluster.Nimbus: true}},
 	} {
 		t.Run(want, func(t *testing.T) {

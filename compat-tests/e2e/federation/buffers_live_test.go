@@ -204,6 +204,8 @@ func TestAGatewayHandsOverAfterSeveralUpdates(t *testing.T) {
 	gateways.start(t, 1)
 	awaitRoles(t, us, 1, "unreachable")
 	y.awaitAcks()
+	// Tuples are acked in us before eu has heard from the new gateway, and until then eu refuses an update.
+	succeeds(t, eu, y.submit(tallyVersion{spoutSite: "us", boltSite: "eu", ackers: 2})+" --dry-run")
 	for ackers := 2; ackers <= 4; ackers++ {
 		command(t, eu, y.submit(tallyVersion{spoutSite: "us", boltSite: "eu", ackers: ackers}))
 	}

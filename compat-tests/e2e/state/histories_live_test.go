@@ -124,7 +124,7 @@ func (w *writer) restartAs(old bool, names ...string) {
 	}
 	for _, name := range names {
 		if w.site.Under[name] = nil; old {
-			w.site.Under[name] = []string{"sh", "-c", `shift; exec "$0" "$@"`, binary}
+			w.site.Under[name] = []string{"env", "STORM_HOME=" + testbed.Storm2Home(w.t), "sh", "-c", `shift; exec "$0" "$@"`, binary}
 		}
 		w.stop(name)
 		w.start(name)

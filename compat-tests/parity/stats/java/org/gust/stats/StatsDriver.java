@@ -19,11 +19,11 @@ import org.apache.storm.generated.ClusterWorkerHeartbeat;
 import org.apache.storm.generated.ExecutorInfo;
 import org.apache.storm.generated.StormTopology;
 import org.apache.storm.generated.TopologyPageInfo;
-import org.apache.storm.serialization.GzipThriftSerializationDelegate;
 import org.apache.storm.shade.net.minidev.json.JSONValue;
 import org.apache.storm.stats.StatsUtil;
 import org.apache.storm.thrift.TBase;
 import org.apache.storm.thrift.TSerializer;
+import org.apache.storm.utils.Utils;
 
 /** Reads a topology with its heartbeats from each line, and prints the pages that StatsUtil makes of it, as Thrift in Base64. */
 @SuppressWarnings({"unchecked", "rawtypes"})
@@ -65,9 +65,7 @@ public final class StatsDriver {
             for (List<Number> e : (List<List<Number>>) w.get("Executors")) {
                 assigned.add(new ExecutorInfo(e.get(0).intValue(), e.get(1).intValue()));
             }
-            GzipThriftSerializationDelegate delegate = new GzipThriftSerializationDelegate();
-            delegate.prepare(Map.of());
-            ClusterWorkerHeartbeat beat = delegate
+            ClusterWorkerHeartbeat beat = Utils
                 .deserialize(Base64.getDecoder().decode((String) w.get("Beat")), ClusterWorkerHeartbeat.class);
             all.putAll(StatsUtil.convertExecutorBeats(ClusterUtils.convertExecutorBeats(assigned, beat)));
         }
