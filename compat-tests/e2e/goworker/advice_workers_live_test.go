@@ -91,29 +91,28 @@ func TestRepairOfASupervisorWithoutAStormHome(t *testing.T) {
 	a.awaitFlow("acks on that supervisor", func(f *monitor.Flow) bool { return len(f.Slots) == 1 && f.Slots[0].Host == "127.0.0.1" && f.Acked > 0 })
 }
 
-// homeClaiming returns a copy of the tests' Storm home whose client gives Nimbus another version.
+// homeClaiming returns a copy of the home of Storm 2 whose client gives Nimbus another version.
 func homeClaiming(t *testing.T, version string) string {
 	t.Helper()
-	home, err := testbed.Home()
-	testbed.Must(t, err)
-	dir := t.TempDir()
+	home, dir := testbed.Storm2Home(t), t.TempDir()
 	testbed.Must(t, os.CopyFS(filepath.Join(dir, "lib-worker"), os.DirFS(filepath.Join(home, "lib-worker"))))
 	const info = "storm-client-version-info.properties"
 	testbed.Must(t, os.WriteFile(filepath.Join(dir, info), []byte("version="+version+"\n"), 0o600))
-	client := filepath.Join(dir, "lib-worker", "storm-client-"+testbed.Version+".jar")
+	client := filepath.Join(dir, "lib-worker", "storm-client-"+testbed.Storm2+".jar")
 	testbed.Must(t, exec.CommandContext(t.Context(), "jar", "-uf", client, "-C", dir, info).Run())
 	return dir
 }
 
 func TestATridentJarIsSubmittedWithTheAdvisedRelease(t *testing.T) {
+	testbed.UseStorm2(t) // Trident's graph has changed within Storm 2.8.
 	jar, err := harness.Jar()
 	testbed.Must(t, err)
 	a := newAiling(t)
 	binary, under := withoutHome(t)
 	submit := []string{"storm", "jar", jar, "org.gust.compat.TridentWordCount", name, a.out, "compat.rows=1000000", "topology.workers=1", "topology.stats.sample.rate=1"}
 	newer := append(slices.Clone(under), "STORM_HOME="+homeClaiming(t, stormversion.GraphRelease))
-	a.expectUnder(binary, newer, false, "with Storm "+testbed.Version+" (see gust storm-home)", submit...)
-	a.expectUnder(binary, under, true, "", "storm-home", testbed.Version, "--workers-only")
+	a.expectUnder(binary, newer, false, "with Storm "+testbed.Storm2+" (see gust storm-home)", submit...)
+	a.expectUnder(binary, under, true, "", "storm-home", testbed.Storm2, "--workers-only")
 	a.expectUnder(binary, under, true, "", submit...)
 	a.awaitRepair("CRITICAL")
 }

@@ -19,6 +19,8 @@ func TestProtectedWorkers(t *testing.T) {
 			r, _ := newRig(t)
 			conf := pkitest.New(t).Must(t, "worker", pkitest.Valid).Workers()
 			conf[config.StormMessagingNettyAuthentication], conf[config.TopologyWorkers] = true, 2
+			// Only Java workers check host names, so the check keeps every component on Java that does not ask for Go.
+			conf[config.StormMessagingNettyTlsHostnameVerification] = engine == "java"
 			code := wordCount()
 			code.Bolts["split"].Common.JSONConf = new(`{"gust.topology.worker.engine": "` + engine + `"}`)
 			code.Bolts["count"].Common.JSONConf = new(`{"gust.topology.worker.engine": "go"}`)
