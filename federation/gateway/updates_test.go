@@ -26,6 +26,7 @@ func startForUpdates(t *testing.T) (eu, us *site, machine *nimbustest.Supervisor
 	t.Helper()
 	eu, us = startPairWith(t, func(_ string, conf config.Conf, peer map[string]any) {
 		peer["may"] = []any{"run"}
+		conf[config.GustNimbusDetectionTimeoutSecs] = int64(60) // A busy machine must not make the only supervisor count as silent.
 		ports, err := testbed.PortRanges(1, 4)
 		testbed.Must(t, err)
 		conf[config.GustGatewayPorts] = []any{int64(ports[0]), int64(ports[0] + 3)}
