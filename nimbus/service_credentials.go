@@ -7,6 +7,7 @@ package nimbus
 import (
 	"context"
 
+	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/sitecoord"
@@ -22,7 +23,7 @@ func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *s
 	if creds == nil {
 		creds = storm.NewCredentials()
 	}
-	if err := credentials.CheckOwner(t, creds, n.guard.User(ctx)); err != nil {
+	if err := credentials.CheckOwner(t, creds, n.guard.User(ctx), n.guard.Allows(ctx, authz.Administer, nil)); err != nil {
 		return n.guard.Record(ctx, name, err)
 	}
 	if err := sitecoord.CheckShipping(t, creds); err != nil {

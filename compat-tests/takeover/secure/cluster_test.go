@@ -240,7 +240,11 @@ func (c *cluster) letWorkersStart() {
 	c.t.Helper()
 	java := []string{"java", "-Xmx96m", "-XX:TieredStopAtLevel=1", "-cp", c.path("home", "lib", "*")}
 	var script strings.Builder
-	for _, node := range []string{"", "/assignments", "/storms", "/supervisors", "/workerbeats", "/errors", "/blobstore", "/nimbuses", "/logconfigs", "/backpressure"} {
+	nodes := []string{"", "/assignments", "/storms", "/supervisors", "/workerbeats", "/errors", "/blobstore", "/nimbuses", "/logconfigs"}
+	if testbed.Version == testbed.Storm2 {
+		nodes = append(nodes, "/backpressure")
+	}
+	for _, node := range nodes {
 		fmt.Fprintf(&script, "setAcl /storm%s sasl:storm:cdrwa,world:anyone:r\n", node)
 	}
 	c.ok(c.run(nil, slices.Concat([]string{"sh", "-c", `printf %s "$0" | "$@"`, script.String() + "quit\n"}, java, []string{

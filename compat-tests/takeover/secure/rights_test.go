@@ -65,15 +65,27 @@ type difference struct {
 
 func differences() []difference {
 	impostor := []string{"stranger>" + first}
-	return []difference{
-		{"`listBlobs`", []string{"sync", "stranger", "outsider"}, []string{"listBlobs with the owner's key"}, "refused"},
+	ofRelease := []difference{
+		{"`getSupervisorPageInfo`", append([]string{"outsider", "supervisor"}, impostor...), []string{"getSupervisorPageInfo"}, "refused"},
+		{"`uploadNewCredentials` for the owner", []string{"admin"}, []string{"uploadNewCredentials for the owner"}, "allowed"},
+	}
+	if testbed.Version == testbed.Storm2 {
+		const subject = "`listBlobs`, `createStateInZookeeper`, `getTopologyHistory`"
+		ofRelease = []difference{
+			{subject, []string{"sync", "stranger"}, []string{"listBlobs with the owner's key"}, "refused"},
+			{subject, append([]string{"outsider", "supervisor"}, impostor...), []string{
+				"listBlobs", "listBlobs with the owner's key", "createStateInZookeeper", "getTopologyHistory",
+			}, "refused"},
+			{"`uploadNewCredentials` for the owner", []string{"listed", "sync"}, []string{"uploadNewCredentials for the owner"}, "refused"},
+		}
+	}
+	return append(ofRelease, []difference{
 		{"`getBlobMeta` with access lists", []string{"supervisor"}, []string{"getBlobMeta", "isRemoteBlobExists"}, "allowed"},
 		{"`getLeader`", []string{"supervisor"}, []string{"getLeader"}, "allowed"},
-		{"Calls about blobs, `getTopologyHistory`", impostor, []string{
+		{"Other calls about blobs", impostor, []string{
 			"beginCreateBlob", "beginUpdateBlob", "uploadBlobChunk", "uploadBlobChunk in the owner's session", "finishBlobUpload", "cancelBlobUpload",
 			"getBlobMeta", "isRemoteBlobExists", "setBlobMeta", "beginBlobDownload", "beginBlobDownload of a topology's conf", "downloadBlobChunk",
-			"getBlobReplication", "updateBlobReplication", "createStateInZookeeper", "listBlobs", "listBlobs with the owner's key", "deleteBlob",
-			"getTopologyHistory",
+			"getBlobReplication", "updateBlobReplication", "deleteBlob",
 		}, "refused"},
 		{"Upload and download sessions", []string{"listed", "sync", "reader", "stranger", "admin"}, []string{
 			"uploadChunk in the owner's session", "uploadBlobChunk in the owner's session",
@@ -81,7 +93,7 @@ func differences() []difference {
 		{"Upload and download sessions", []string{"outsider", "supervisor"}, []string{"uploadBlobChunk in the owner's session"}, "failed"},
 		{"`killTopology` without a waiting time, with access lists", []string{"listed", "sync"}, []string{"killTopology"}, "allowed"},
 		{"`updateBlobReplication`", []string{"listed", "sync", "reader", "stranger", "outsider", "supervisor"}, []string{"updateBlobReplication"}, "refused"},
-	}
+	}...)
 }
 
 // compare checks that the tables differ exactly where the manual says so.

@@ -88,11 +88,17 @@ func (c *cluster) takeOver(topologies ...topology) {
 	c.refused("Storm's supervisor must be stopped first")(c.asRoot("gust", "supervisor"))
 
 	// Workers log in with the tokens that Storm's Nimbus has issued. They call Nimbus only while they have no supervisor.
+	// On Java 25, the timers of a worker that Storm has launched lack the tokens, so only its heartbeats on disk keep it alive.
+	logsIn := testbed.Version == testbed.Storm2
 	c.daemons["supervisor"].Stop()
-	c.audited("nimbus", second, "sendSupervisorWorkerHeartbeat")
+	if logsIn {
+		c.audited("nimbus", second, "sendSupervisorWorkerHeartbeat")
+	}
 	c.startGust("supervisor", "root")
 	for _, t := range topologies {
-		c.audited("supervisor", t.owner, "sendSupervisorWorkerHeartbeat")
+		if logsIn {
+			c.audited("supervisor", t.owner, "sendSupervisorWorkerHeartbeat")
+		}
 	}
 	c.startGust("logviewer", "root")
 	c.startGust("ui", service)

@@ -210,8 +210,9 @@ func TestCheckOwner(t *testing.T) {
 		{"admin", "alice@EXAMPLE.COM", ""},
 		{"admin", "", "are for owner admin, but topology wc belongs to alice; name that owner with --user"},
 		{"alice", "bob", "are for owner bob"},
+		{"bob", "alice", "only its owner or an administrator may upload"},
 	} {
-		err := credentials.CheckOwner(topology, &storm.Credentials{TopoOwner: &c.named}, c.caller)
+		err := credentials.CheckOwner(topology, &storm.Credentials{TopoOwner: &c.named}, c.caller, c.caller == "admin")
 		denied, _ := errors.AsType[*storm.AuthorizationException](err)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(denied.Msg, c.want) {
 			t.Errorf("%+v: %v", c, err)

@@ -65,13 +65,19 @@ func (m *Manager) Stage(ctx context.Context, batch *cluster.Batch, s *model.Subm
 
 // CheckOwner refuses credentials that are meant for another user than the topology's owner. They are meant for the owner that they name,
 // or else for the caller, who is "" if the port does not authenticate. This keeps even an administrator from handing their own
-// credentials to someone else's code by mistake.
-func CheckOwner(t *model.Topology, upload *storm.Credentials, caller string) error {
+// credentials to someone else's code by mistake. Only an administrator may upload them in the owner's place.
+func CheckOwner(t *model.Topology, upload *storm.Credentials, caller string, admin bool) error {
+	owns := func(user string) bool {
+		return user == "" || user == t.Base.GetOwner() || user == t.Base.GetPrincipal()
+	}
+	if !owns(caller) && !admin {
+		return apierr.Denied(fmt.Sprintf("topology %s belongs to %s, and only its owner or an administrator may upload its credentials", t.Name(), t.Base.GetOwner()))
+	}
 	expected, hint := caller, "; name that owner with --user if the credentials are meant for them"
 	if upload.GetTopoOwner() != "" {
 		expected, hint = upload.GetTopoOwner(), ""
 	}
-	if expected == "" || expected == t.Base.GetOwner() || expected == t.Base.GetPrincipal() {
+	if owns(expected) {
 		return nil
 	}
 	return apierr.Denied(fmt.Sprintf("credentials are for owner %s, but topology %s belongs to %s%s", expected, t.Name(), t.Base.GetOwner(), hint))

@@ -43,7 +43,11 @@ func (g *Guard) stormRules() map[string]authz.Rule {
 		"getTopologySummaries":      {Operation: "getTopologySummaries", Exception: 1},
 		"getTopologySummary":        {Operation: "getTopologySummary", Exception: 2, Target: nameOnly},
 		"getTopologySummaryByName":  {Operation: "getTopologySummaryByName", Exception: 2, Target: nameOnly},
-		"getTopologyHistory":        {Exception: 1},
+
+		// Storm 3 checks these under their own names, which an authorizer that was written for Storm 2 would refuse.
+		"getTopologyHistory":     {Operation: authz.SeeCluster, Name: "getTopologyHistory", Exception: 1},
+		"listBlobs":              {Operation: authz.SeeCluster, Name: "listBlobs"},
+		"createStateInZookeeper": {Operation: authz.SeeCluster, Name: "createStateInZookeeper"},
 
 		"getTopologyConf":                   {Operation: "getTopologyConf", Exception: 2, Target: g.byID},
 		"getTopology":                       {Operation: "getTopology", Exception: 2, Target: g.byID},
@@ -73,21 +77,19 @@ func (g *Guard) stormRules() map[string]authz.Rule {
 		"processWorkerMetrics":           {Operation: "processWorkerMetrics"},
 		"downloadChunk":                  {Operation: authz.Download, Exception: 1},
 
-		"beginCreateBlob":        {Exception: 1, Changes: true},
-		"beginUpdateBlob":        {Exception: 1, Changes: true},
-		"setBlobMeta":            {Exception: 1, Changes: true},
-		"deleteBlob":             {Exception: 1, Changes: true},
-		"updateBlobReplication":  {Exception: 1, Changes: true},
-		"uploadBlobChunk":        {Exception: 1},
-		"finishBlobUpload":       {Exception: 1},
-		"cancelBlobUpload":       {Exception: 1},
-		"beginBlobDownload":      {Exception: 1},
-		"downloadBlobChunk":      {Exception: 1},
-		"getBlobMeta":            {Exception: 1},
-		"getBlobReplication":     {Exception: 1},
-		"isRemoteBlobExists":     {Exception: 1},
-		"listBlobs":              {},
-		"createStateInZookeeper": {},
+		"beginCreateBlob":       {Exception: 1, Changes: true},
+		"beginUpdateBlob":       {Exception: 1, Changes: true},
+		"setBlobMeta":           {Exception: 1, Changes: true},
+		"deleteBlob":            {Exception: 1, Changes: true},
+		"updateBlobReplication": {Exception: 1, Changes: true},
+		"uploadBlobChunk":       {Exception: 1},
+		"finishBlobUpload":      {Exception: 1},
+		"cancelBlobUpload":      {Exception: 1},
+		"beginBlobDownload":     {Exception: 1},
+		"downloadBlobChunk":     {Exception: 1},
+		"getBlobMeta":           {Exception: 1},
+		"getBlobReplication":    {Exception: 1},
+		"isRemoteBlobExists":    {Exception: 1},
 	}
 }
 

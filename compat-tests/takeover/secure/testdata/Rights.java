@@ -86,6 +86,11 @@ public final class Rights {
         addBlobCalls();
         addDaemonCalls();
         Map<String, Call> harmless = new LinkedHashMap<>(calls);
+        // Storm 3 cannot list the blobs while an upload is unfinished, and other calls leave such uploads.
+        Map<String, Call> lists = new LinkedHashMap<>();
+        for (String call : List.of("listBlobs", "listBlobs with the owner's key")) {
+            lists.put(call, harmless.remove(call));
+        }
         Map<String, Call> kills = new LinkedHashMap<>();
         kills.put("killTopology", () -> nimbus.killTopology(name));
         kills.put("killTopologyWithOpts", () -> nimbus.killTopologyWithOpts(name, killAfter(HOUR)));
@@ -97,7 +102,7 @@ public final class Rights {
                 }
             }
         }
-        for (Map<String, Call> round : List.of(harmless, kills)) {
+        for (Map<String, Call> round : List.of(lists, harmless, kills)) {
             for (String user : users) {
                 play(user, round);
             }
