@@ -120,7 +120,7 @@ final class CommitScenarios {
         Run run = counted(topic, "consumer");
         run.readThrough("4", value -> true);
         commitEach(topic, run, Topic.numbers(0, 5));
-        Scenarios.expect(null, COMMITS.get(WITHOUT_OFFSETS));
+        Scenarios.expect(0, COMMITS.getOrDefault(WITHOUT_OFFSETS, 0));
     }
 
     private static void commitEach(Topic topic, Run run, List<String> values) throws Exception {
