@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/e2e/dataflow/rig"
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
-	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/releasedapi"
 )
 
 // awaitLabel waits until some supervisor reports that an operator has a checkpoint, or until none does.
