@@ -70,7 +70,8 @@ func TestWordCountOverTheFailoversOfAGateway(t *testing.T) {
 	eu, us, asia, ctx := all[0], all[1], all[2], t.Context()
 	oldest := releasedapi.Binary(t, releasedapi.First)
 	asia.Daemon(gustcluster.Gateway).Stop()
-	asia.Binary, asia.Home = oldest, testbed.Storm2Home(t)
+	asia.Binary = oldest
+	asia.Home = testbed.Storm2Home(t)
 	listBothAddresses(t, us, "eu")
 	configure(t, us, "")
 	configure(t, eu, "gust.site.standby: us\n")

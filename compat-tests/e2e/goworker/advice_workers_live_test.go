@@ -94,7 +94,8 @@ func TestRepairOfASupervisorWithoutAStormHome(t *testing.T) {
 // homeClaiming returns a copy of the home of Storm 2 whose client gives Nimbus another version.
 func homeClaiming(t *testing.T, version string) string {
 	t.Helper()
-	home, dir := testbed.Storm2Home(t), t.TempDir()
+	home := testbed.Storm2Home(t)
+	dir := t.TempDir()
 	testbed.Must(t, os.CopyFS(filepath.Join(dir, "lib-worker"), os.DirFS(filepath.Join(home, "lib-worker"))))
 	const info = "storm-client-version-info.properties"
 	testbed.Must(t, os.WriteFile(filepath.Join(dir, info), []byte("version="+version+"\n"), 0o600))

@@ -59,7 +59,8 @@ func TestASiteJoinsBesideAReleasedGateway(t *testing.T) {
 			eu := startSite(t, wan, "eu", equipment{})
 			old := startSite(t, wan, "old", equipment{})
 			joiner := startSite(t, wan, "new", equipment{})
-			old.Binary, old.Home = binary, testbed.Storm2Home(t)
+			old.Binary = binary
+			old.Home = testbed.Storm2Home(t)
 			eu.list(old)
 			old.list(eu)
 			for _, s := range []*site{eu, old, joiner} {
