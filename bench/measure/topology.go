@@ -79,8 +79,11 @@ func (r *Run) recordTopology(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("record topology: %w", err)
 		}
-		r.topology, err = nimbus.GetUserTopology(ctx, summary.ID)
-		return err
+		if r.topology, err = nimbus.GetUserTopology(ctx, summary.ID); err != nil {
+			return fmt.Errorf("record topology: %w", err)
+		}
+		r.topology.StormVersion = nil // Each cluster runs it on its own release.
+		return nil
 	})
 }
 
