@@ -161,7 +161,7 @@ func TestEntriesThatAllNameThisMachineCountOnce(t *testing.T) {
 		{[]string{"localhost", "localhost"}, "localhost", false},
 		{[]string{"localhost", "127.0.0.1", machine}, "", false},
 		{[]string{"localhost", "127.0.0.1", machine}, "127.0.0.1", true},
-		{[]string{"localhost", "192.0.2.1", "192.0.2.2"}, "", true},
+		{[]string{"localhost", "203.0.113.1", "203.0.113.2"}, "", true},
 	} {
 		if got := IsWanted(t.Context(), c.hosts, c.bind, t.TempDir()); got != c.wanted {
 			t.Errorf("for %q with the address %q, an ensemble is wanted: %t, want %t", c.hosts, c.bind, got, c.wanted)
