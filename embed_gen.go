@@ -85,6 +85,7 @@ import "embed"
 //go:embed internal/netio/accept/*[^t].go internal/netio/accept/accept.go
 //go:embed internal/netio/framing/*[^t].go
 //go:embed internal/netio/inquiry/*[^t].go
+//go:embed internal/netio/intake/*[^t].go internal/netio/intake/budget.go
 //go:embed internal/netio/lowlatency/*[^t].go
 //go:embed internal/netio/moved/*[^t].go
 //go:embed internal/netio/tlsconn/*[^t].go

@@ -23,6 +23,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/intake"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -181,17 +182,15 @@ func TestWaitingRequestsHoldNoFrames(t *testing.T) {
 	b.until("six requests", func(f MetricsSnapshot) bool { return f.Functions["f"].Queued == 6 })
 }
 
-func TestUnfinishedBodiesAreBounded(t *testing.T) {
+func TestAnUnfinishedBodyYieldsItsMemory(t *testing.T) {
 	t.Parallel()
-	b := start(t, nil, func(s *Server) { s.bodies.limit = 10_000 })
+	b := start(t, nil, func(s *Server) { s.bodies = intake.New(9_999) })
 	b.serve()
-	slow := b.send(b.deps.Listeners.HTTP.Plain, "POST /drpc/f"+httpHead+"Content-Length: 20000\r\n\r\n"+strings.Repeat("x", freeBytes+10_000))
+	b.send(b.deps.Listeners.HTTP.Plain, "POST /drpc/f"+httpHead+"Content-Length: 20000\r\n\r\n"+strings.Repeat("x", freeBytes+10_000))
 	b.until("the half body", func(f MetricsSnapshot) bool { return f.Bytes == 10_000 })
-	if got := b.request("POST", "/drpc/f", "", strings.Repeat("x", 2*freeBytes)); !strings.HasPrefix(got, "503") {
+	if got := b.request("POST", "/drpc/f", "", strings.Repeat("x", 2*freeBytes)); !strings.HasPrefix(got, "200") {
 		t.Errorf("another large body gets %.100s", got)
 	}
-	b.works()
-	testbed.Must(t, slow.Close())
 	b.until("its release", func(f MetricsSnapshot) bool { return f.Bytes == 0 })
 }
 

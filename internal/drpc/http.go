@@ -5,6 +5,7 @@
 package drpc
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -47,7 +48,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if len(parts) == 2 {
 		args = strings.Clone(parts[1])
 	} else if r.Method == http.MethodPost {
-		args, a = s.readBody(r)
+		args, a = s.readBody(w, r)
 	}
 	if a.fault != nil {
 		w.Header().Set("Connection", "close") // the rest of the body is not read
@@ -80,7 +81,7 @@ func splitPath(escaped string) (parts []string, ok bool) {
 }
 
 // readBody returns the body as UTF-8, or a refusal. Memory grows with the bytes received, not with the announced length.
-func (s *Server) readBody(r *http.Request) (string, answer) {
+func (s *Server) readBody(w http.ResponseWriter, r *http.Request) (string, answer) {
 	for _, encoding := range r.Header.Values("Content-Encoding") {
 		if encoding != "" && !strings.EqualFold(encoding, "identity") {
 			return "", refusal(http.StatusUnsupportedMediaType, "the Content-Encoding %.40q is not supported; send the body uncompressed", encoding)
@@ -99,9 +100,7 @@ func (s *Server) readBody(r *http.Request) (string, answer) {
 	if r.ContentLength > limit {
 		return "", s.broker.tooLarge()
 	}
-	body := &chargedReader{reader: io.LimitReader(r.Body, limit+1), budget: &s.bodies}
-	data, err := io.ReadAll(body)
-	s.bodies.give(body.charged)
+	data, err := s.receive(w, r, limit+1)
 	switch {
 	case errors.Is(err, errNoRoom):
 		return "", overloaded("the server is receiving too many large requests (%s)", config.GustDrpcBufferMb)
@@ -121,10 +120,25 @@ func (s *Server) readBody(r *http.Request) (string, answer) {
 
 var errNoRoom = errors.New("no room for the body")
 
+// receive reads at most limit bytes of a body. It returns errNoRoom if it gets no memory in time, or stalls while others need that.
+func (s *Server) receive(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), httpd.DefaultTimeout)
+	defer cancel()
+	claim := s.bodies.Claim(func() {
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now()) // if that fails, so does the read
+	})
+	take := func(n int64) error { return claim.Take(ctx, n) }
+	data, err := io.ReadAll(&chargedReader{reader: io.LimitReader(r.Body, limit), take: take})
+	if claim.Release() {
+		return nil, errNoRoom
+	}
+	return data, err
+}
+
 // chargedReader takes what it reads beyond freeBytes from a budget.
 type chargedReader struct {
 	reader        io.Reader
-	budget        *budget
+	take          func(n int64) error
 	read, charged int64
 }
 
@@ -132,7 +146,7 @@ func (c *chargedReader) Read(p []byte) (int, error) {
 	n, err := c.reader.Read(p)
 	c.read += int64(n)
 	if due := c.read - freeBytes - c.charged; due > 0 {
-		if !c.budget.take(due) {
+		if c.take(due) != nil {
 			return n, errNoRoom
 		}
 		c.charged += due

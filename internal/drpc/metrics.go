@@ -31,7 +31,7 @@ func (s *Server) MetricsSnapshot() MetricsSnapshot {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	facts := MetricsSnapshot{
-		Outcomes: map[Outcome]int64{}, Spent: b.spent, Fetches: b.fetches, Bytes: b.bytes + b.results.used.Load() + s.bodies.used.Load(),
+		Outcomes: map[Outcome]int64{}, Spent: b.spent, Fetches: b.fetches, Bytes: b.bytes + b.results.used.Load() + s.bodies.Used(),
 		Functions: make(map[string]FunctionMetrics, len(b.functions)),
 	}
 	for _, outcome := range []Outcome{Succeeded, Failed, TimedOut, Refused, Abandoned} {

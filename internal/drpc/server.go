@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/intake"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -45,7 +46,7 @@ type Server struct {
 	cfg          Config
 	deps         Deps
 	broker       *broker
-	bodies       budget
+	bodies       *intake.Budget
 	handlers     *semaphore.Weighted // one unit for each HTTP handler that runs
 	writeTimeout time.Duration
 	grace        time.Duration
@@ -57,7 +58,7 @@ func New(cfg Config, deps Deps) *Server {
 		deps.Files = func() *fdlimit.Share { return nil }
 	}
 	return &Server{
-		cfg: cfg, deps: deps, broker: newBroker(cfg, deps.Log), bodies: budget{limit: cfg.MaxBytes},
+		cfg: cfg, deps: deps, broker: newBroker(cfg, deps.Log), bodies: intake.New(cfg.MaxBytes),
 		handlers: semaphore.NewWeighted(allHandlers), writeTimeout: rpc.DefaultWriteTimeout, grace: shutdownGrace,
 	}
 }

@@ -11,11 +11,14 @@ import (
 	"fmt"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/netio/intake"
 )
 
 const (
@@ -85,12 +88,30 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 		s.leavePlace()
 		return c.send(m, body)
 	}
-	if !s.budget.TryAcquire(size) {
+	claim := s.budget.Claim(c.frames.abort)
+	if !claim.TryTake(size) {
 		defer s.leavePlace()
-		return c.send(m, body)
+		return c.sendInPlace(m, body)
 	}
-	defer s.budget.Release(size)
+	defer claim.Release()
 	s.leavePlace()
+	return c.send(m, body)
+}
+
+// sendInPlace is send for a call that still counts against Config.Workers. It gives up on a peer that stalls while other calls wait.
+func (c *conn) sendInPlace(m *message, body [][]byte) bool {
+	sent := make(chan struct{})
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer close(sent)
+	watcher.Go(func() {
+		for !endsWithin(sent, intake.Stall) {
+			if c.server.waiting.Load() > 0 {
+				c.abort()
+				return
+			}
+		}
+	})
 	return c.send(m, body)
 }
 
@@ -98,6 +119,9 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 func (c *conn) send(m *message, body [][]byte) bool {
 	if len(m.mem.written()) == 0 {
 		return true
+	}
+	if !c.server.conns.transfer(c) {
+		return false
 	}
 	if err := c.reply(m.mem.out, body); err != nil {
 		c.server.log.Debug("reply lost", zap.Stringer("peer", c.peer.Addr), zap.Error(err))

@@ -64,8 +64,8 @@ type Config struct {
 	MaxRequest, MaxEncoded int
 	// Workers is how many calls run at once.
 	Workers int
-	// MaxConns is how many connections are open at once. At the limit a new connection evicts the one that has been idle
-	// longest, or is refused when none is idle. With TLS or SASL, it does so only after its handshake.
+	// MaxConns is how many connections are open at once. At the limit a new connection evicts one whose peer has stalled,
+	// or else the longest idle one, or is refused. With TLS or SASL, it does so only after its handshake.
 	MaxConns int
 	// Files, if set, limits connections to a share of the process's file descriptors, with the same eviction as
 	// MaxConns.
@@ -76,12 +76,12 @@ type Config struct {
 	// MaxBuffered bounds, in bytes and over all connections together, the
 	// larger frames that are being received or handled and the replies that
 	// wait for their reader. Zero means 64 times MaxFrame, and it is never
-	// less than two frames.
+	// less than two frames. Package intake says what happens when it is full.
 	MaxBuffered int64
-	// ReadIdleTimeout is how long a connection may stay without a call.
+	// ReadIdleTimeout is how long a connection may stay without a call, or without the start of its handshake.
 	ReadIdleTimeout time.Duration
-	// FrameTimeout is how long a frame may take from its first byte to its last, and how long a new connection may take for TLS
-	// and SASL together.
+	// FrameTimeout is how long a frame may take from its first byte to its last, and the same for TLS and SASL
+	// together.
 	FrameTimeout time.Duration
 	// WriteTimeout is how long a peer may take to accept a reply.
 	WriteTimeout time.Duration

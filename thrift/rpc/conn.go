@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/netio/intake"
 )
 
 // conn is one peer. Its own goroutine does everything, so an idle peer costs
@@ -32,16 +34,22 @@ type conn struct {
 	request frame    // of the current call
 	session *Session // nil without Config.Sessions
 
-	older, newer *conn // guarded by conns.mu, as are the flags
-	idle         bool  // it is in a ring
-	pending      bool  // it has not finished its handshake
-	extra        bool  // it was admitted beyond the limit, and has no share of files
+	older, newer *conn     // guarded by conns.mu, as are the fields below
+	ring         *ring     // the one that it is in, or nil
+	since        time.Time // when its present request or reply began
+	pending      bool      // it has not finished its handshake
+	extra        bool      // it was admitted beyond the limit, and has no share of files
 }
 
 func newConn(s *Server, raw net.Conn) *conn {
 	c := &conn{server: s, raw: raw, nc: raw, peer: PeerInfo{Addr: raw.RemoteAddr(), Local: raw.LocalAddr()}}
-	c.frames = frameReader{r: c.nc, limit: s.cfg.MaxRequest, pool: s.buffers, budget: s.budget, unframed: s.cfg.Unframed}
+	c.frames = frameReader{r: c.nc, limit: s.cfg.MaxRequest, pool: s.buffers, budget: s.budget, abort: c.abort, unframed: s.cfg.Unframed}
 	return c
+}
+
+// abort makes the connection's reads and writes fail. Any goroutine may call it.
+func (c *conn) abort() {
+	_ = c.raw.Close() // nothing is left to be done about it
 }
 
 // serve runs the connection until either side closes it.
@@ -63,6 +71,7 @@ func (c *conn) serve(base context.Context) {
 			}
 			return
 		}
+		s.conns.work(c)
 		if !c.call(ctx, &c.request) || !s.conns.rest(c) {
 			return
 		}
@@ -79,7 +88,7 @@ func (c *conn) next(ctx context.Context) (frame, error) {
 		// The connection was closed, reset or idle for too long. No call is in progress, so this is a regular end.
 		return frame{}, io.EOF
 	}
-	if !c.server.conns.busy(c) || !c.keepsLogin() {
+	if !c.server.conns.transfer(c) || !c.keepsLogin() {
 		return frame{}, io.EOF
 	}
 	until := time.Now().Add(cfg.FrameTimeout)
@@ -102,7 +111,7 @@ func (c *conn) logEnd(err error) {
 		c.server.log.Warn("frame refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err), key)
 	case errors.Is(err, errMalformed), errors.Is(err, errUnaskedSASL):
 		c.server.log.Warn("message refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
-	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded), errors.Is(err, intake.ErrStalled):
 		c.server.log.Warn("incomplete frame discarded", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 	default:
 		c.server.log.Debug("connection lost", zap.Stringer("peer", c.peer.Addr), zap.Error(err))

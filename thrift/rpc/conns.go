@@ -6,7 +6,9 @@ package rpc
 
 import (
 	"sync"
+	"time"
 
+	"github.com/gust-stream/gust/internal/netio/intake"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
@@ -19,11 +21,12 @@ type conns struct {
 	mu       sync.Mutex
 	all      map[*conn]struct{} // guarded by mu
 	idle     ring               // guarded by mu
+	moving   ring               // those that receive a request or send a reply, the slowest first; guarded by mu
 	pending  pending            // guarded by mu
 	draining bool               // guarded by mu
 }
 
-// ring links idle connections through their own fields; guarded by conns.mu.
+// ring links connections through their own fields; guarded by conns.mu.
 type ring struct {
 	first, last *conn
 }
@@ -32,8 +35,8 @@ func newConns(limit int, files *fdlimit.Share) *conns {
 	return &conns{limit: limit, files: files, all: make(map[*conn]struct{})}
 }
 
-// add registers a new connection as idle. At the limit it closes and returns the longest idle one, or returns false
-// if none is idle. A connection that begins with a handshake is registered as pending instead.
+// add registers a new connection as idle. At the limit it closes and returns a dispensable one, or returns false
+// if there is none. A connection that begins with a handshake is registered as pending instead.
 func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,7 +47,7 @@ func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 		return s.addPending(c), true
 	}
 	if !s.takeRoom() {
-		evicted = s.idle.first
+		evicted = s.dispensable()
 		if evicted == nil {
 			return nil, false
 		}
@@ -58,16 +61,33 @@ func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 // takeRoom takes a share of files if the limits allow another connection. The caller holds mu.
 func (s *conns) takeRoom() bool { return len(s.all)-s.pending.extra < s.limit && s.files.Take() }
 
-// busy marks a connection as one that has begun a frame. False means that it
-// has been closed meanwhile.
-func (s *conns) busy(c *conn) bool {
+// dispensable returns a connection whose peer has stalled in a request or a reply, or else the longest idle one, or nil. The caller
+// holds mu.
+func (s *conns) dispensable() *conn {
+	if c := s.moving.first; c != nil && time.Since(c.since) >= intake.Stall {
+		return c
+	}
+	return s.idle.first
+}
+
+// transfer marks a connection as one that has begun a request or a reply. False means that it has been closed meanwhile.
+func (s *conns) transfer(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, ok := s.all[c]; !ok {
 		return false
 	}
 	s.idle.remove(c)
+	c.since = time.Now()
+	s.moving.push(c)
 	return true
+}
+
+// work marks a connection as one whose request has arrived, so that it waits for the server and not for its peer.
+func (s *conns) work(c *conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.moving.remove(c)
 }
 
 // rest marks a connection as idle again. False means that it should close.
@@ -77,6 +97,7 @@ func (s *conns) rest(c *conn) bool {
 	if _, ok := s.all[c]; !ok || s.draining {
 		return false
 	}
+	s.moving.remove(c)
 	s.idle.push(c)
 	return true
 }
@@ -135,12 +156,15 @@ func (s *conns) end(c *conn) {
 	delete(s.all, c)
 	s.pending.remove(c)
 	s.idle.remove(c)
-	_ = c.raw.Close() // nothing is left to be done about it
+	s.moving.remove(c)
+	c.abort()
 }
 
-// push appends c; it must not be in the ring.
+// push appends c; it must not be in a ring.
 func (r *ring) push(c *conn) {
-	c.older, c.newer, c.idle = r.last, nil, true
+	c.older = r.last
+	c.newer = nil
+	c.ring = r
 	if r.last != nil {
 		r.last.newer = c
 	} else {
@@ -151,7 +175,7 @@ func (r *ring) push(c *conn) {
 
 // remove takes c out if it is in.
 func (r *ring) remove(c *conn) {
-	if !c.idle {
+	if c.ring != r {
 		return
 	}
 	if c.older != nil {
@@ -164,5 +188,7 @@ func (r *ring) remove(c *conn) {
 	} else {
 		r.last = c.older
 	}
-	c.older, c.newer, c.idle = nil, nil, false
+	c.older = nil
+	c.newer = nil
+	c.ring = nil
 }

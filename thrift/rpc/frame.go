@@ -11,7 +11,7 @@ import (
 	"io"
 	"time"
 
-	"golang.org/x/sync/semaphore"
+	"github.com/gust-stream/gust/internal/netio/intake"
 )
 
 const (
@@ -46,7 +46,7 @@ type frame struct {
 
 	reader *frameReader
 	buf    *buffer
-	held   int64
+	claim  *intake.Claim // nil while it has only the smallest buffer
 }
 
 // release gives the frame's memory back.
@@ -55,18 +55,20 @@ func (f *frame) release() {
 		f.reader.pool.put(f.buf)
 		f.buf = nil
 	}
-	if f.held > 0 {
-		f.reader.budget.Release(f.held)
-		f.held = 0
-	}
+	f.claim.Release()
+	f.claim = nil
 	f.data = nil
 }
 
 // discard releases a frame that was not completed, and leaves its buffer to the garbage collector. A pool would keep the buffers of such
 // peers, which may fill the whole budget, for two more collections, and the heap would meanwhile be allowed to grow to twice their size.
-func (f *frame) discard() {
-	f.buf = nil
-	f.release()
+// It returns the reason, which is err unless the budget has closed the connection.
+func (f *frame) discard(err error) error {
+	if f.claim.Release() {
+		err = intake.ErrStalled
+	}
+	*f = frame{}
+	return err
 }
 
 // frameReader cuts a stream into frames. It is used by one goroutine.
@@ -74,7 +76,8 @@ type frameReader struct {
 	r      io.Reader
 	limit  int
 	pool   *bufferPool
-	budget *semaphore.Weighted // if nil, only the limit per frame applies
+	budget *intake.Budget // if nil, only the limit per frame applies
+	abort  func()         // makes r fail, when the budget takes a frame's memory back
 	// unframed makes read return messages that come without frames.
 	unframed bool
 
@@ -154,16 +157,15 @@ func (f *frameReader) readLarge(ctx context.Context, until time.Time, size int) 
 		n, err := io.ReadFull(f.r, fr.buf.b[have:upTo])
 		have += n
 		if err != nil {
-			fr.discard()
-			return frame{}, fmt.Errorf("read frame of %d bytes after %d: %w", size, have, noEOF(err))
+			return frame{}, fmt.Errorf("read frame of %d bytes after %d: %w", size, have, fr.discard(noEOF(err)))
 		}
 		if have == size {
+			fr.claim.Arrived()
 			fr.data = fr.buf.b[:size]
 			return fr, nil
 		}
 		if err := f.grow(ctx, until, &fr, have); err != nil {
-			fr.discard()
-			return frame{}, fmt.Errorf("read frame of %d bytes after %d: %w", size, have, err)
+			return frame{}, fmt.Errorf("read frame of %d bytes after %d: %w", size, have, fr.discard(err))
 		}
 	}
 }
@@ -173,10 +175,9 @@ func (f *frameReader) grow(ctx context.Context, until time.Time, fr *frame, have
 	next := fr.buf.step + 1
 	more := int64(f.pool.sizes[next] - f.pool.sizes[fr.buf.step])
 	if f.budget != nil {
-		if err := f.take(ctx, until, more); err != nil {
+		if err := f.take(ctx, until, fr, more); err != nil {
 			return fmt.Errorf("wait for %d bytes of buffer: %w", more, err)
 		}
-		fr.held += more
 	}
 	bigger := f.pool.get(next)
 	copy(bigger.b, fr.buf.b[:have])
@@ -186,13 +187,16 @@ func (f *frameReader) grow(ctx context.Context, until time.Time, fr *frame, have
 }
 
 // take waits for n bytes of the budget.
-func (f *frameReader) take(ctx context.Context, until time.Time, n int64) error {
-	if f.budget.TryAcquire(n) {
+func (f *frameReader) take(ctx context.Context, until time.Time, fr *frame, n int64) error {
+	if fr.claim == nil {
+		fr.claim = f.budget.Claim(f.abort)
+	}
+	if fr.claim.TryTake(n) {
 		return nil
 	}
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
-	return f.budget.Acquire(ctx, n)
+	return fr.claim.Take(ctx, n)
 }
 
 // noEOF turns io.EOF into io.ErrUnexpectedEOF, because a stream may end only between frames.

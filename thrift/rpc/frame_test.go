@@ -14,7 +14,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"golang.org/x/sync/semaphore"
+
+	"github.com/gust-stream/gust/internal/netio/intake"
 )
 
 // pieces hands a stream out in reads of the given sizes, again and again.
@@ -63,7 +64,7 @@ func FuzzFrames(f *testing.F) {
 	f.Add(framed(bytes.Repeat([]byte("c"), headLen-prefixLen)), []byte{7})
 	f.Fuzz(func(t *testing.T, stream, sizes []byte) {
 		const limit = 20_000
-		budget := semaphore.NewWeighted(limit)
+		budget := intake.New(limit)
 		r := &frameReader{r: &pieces{data: stream, sizes: sizes}, limit: limit, pool: newBufferPool(limit), budget: budget}
 		want, whole := cut(stream, limit)
 		for i := 0; ; i++ {
@@ -82,7 +83,7 @@ func FuzzFrames(f *testing.F) {
 			}
 			fr.release()
 		}
-		if !budget.TryAcquire(limit) {
+		if budget.Used() != 0 {
 			t.Fatal("part of the budget was not given back")
 		}
 	})
@@ -92,27 +93,20 @@ func TestFrameMemoryFollowsBytesReceived(t *testing.T) {
 	t.Parallel()
 	const limit = 1 << 30
 	for _, sent := range []int{1, headLen, smallestBuffer, 100_000} {
-		budget := semaphore.NewWeighted(limit)
+		budget := intake.New(limit)
 		data := binary.BigEndian.AppendUint32(nil, limit)
 		data = append(data, make([]byte, sent)...)
-		seen := int64(0)
+		held := int64(0)
 		r := &frameReader{limit: limit, pool: newBufferPool(limit), budget: budget}
 		r.r = io.MultiReader(bytes.NewReader(data), readFunc(func([]byte) (int, error) {
-			for budget.TryAcquire(1) { // what is left is what the reader has not taken
-				seen++
-			}
+			held = budget.Used()
 			return 0, io.EOF
 		}))
-		// Counting a budget of a gigabyte one by one takes too long: leave little of it.
-		const left = 4 * 100_000
-		if !budget.TryAcquire(limit - 2*left) {
-			t.Fatal("budget is not fresh")
-		}
 		_, err := r.read(t.Context(), time.Now().Add(patience))
 		if !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Fatalf("%d bytes: %v", sent, err)
 		}
-		if held := 2*left - seen; held > int64(4*sent) {
+		if held > int64(4*sent) {
 			t.Errorf("%d bytes received, %d bytes held", sent, held)
 		}
 	}
@@ -123,11 +117,11 @@ func TestAnIncompleteFrameLeavesNoBufferInThePool(t *testing.T) {
 	const limit = 1 << 20
 	for range 20 { // a pool may lose a buffer
 		half := framed(make([]byte, limit))[:limit/2]
-		r := &frameReader{r: bytes.NewReader(half), limit: limit, pool: newBufferPool(limit), budget: semaphore.NewWeighted(limit)}
+		r := &frameReader{r: bytes.NewReader(half), limit: limit, pool: newBufferPool(limit), budget: intake.New(limit)}
 		if _, err := r.read(t.Context(), time.Now().Add(patience)); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Fatal(err)
 		}
-		if r.pool.pools[len(r.pool.pools)-1].Get() != nil || !r.budget.TryAcquire(limit) {
+		if r.pool.pools[len(r.pool.pools)-1].Get() != nil || r.budget.Used() != 0 {
 			t.Fatal("the frame's memory is still held")
 		}
 	}
@@ -140,13 +134,15 @@ func (f readFunc) Read(b []byte) (int, error) { return f(b) }
 func TestFrameWaitsForBudget(t *testing.T) {
 	t.Parallel()
 	const limit = 1 << 20
-	newReader := func(budget *semaphore.Weighted) *frameReader {
+	newReader := func(budget *intake.Budget) *frameReader {
 		return &frameReader{r: bytes.NewReader(framed(make([]byte, limit))), limit: limit, pool: newBufferPool(limit), budget: budget}
 	}
-	budget := semaphore.NewWeighted(limit)
-	if !budget.TryAcquire(limit) {
-		t.Fatal("budget is not fresh")
+	budget := intake.New(limit)
+	full := budget.Claim(nil)
+	if err := full.Take(t.Context(), limit+1); err != nil {
+		t.Fatal(err)
 	}
+	full.Arrived()
 	if _, err := newReader(budget).read(t.Context(), time.Now()); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("no budget, time is over: %v", err)
 	}
@@ -156,7 +152,7 @@ func TestFrameWaitsForBudget(t *testing.T) {
 		fr.release()
 		got <- err
 	}()
-	budget.Release(limit)
+	full.Release()
 	if err := within(t, got); err != nil {
 		t.Errorf("budget came back: %v", err)
 	}

@@ -39,11 +39,16 @@ var errNeedsTLS = errors.New("this port requires TLS")
 // hasHandshake reports whether connections begin with a handshake.
 func (c *Config) hasHandshake() bool { return c.TLS != nil || c.Mechanisms != nil }
 
-// authenticate performs the handshake within Config.FrameTimeout, and reports whether the peer may make calls.
+// authenticate performs the handshake within Config.FrameTimeout of its first byte, and reports whether the peer may make calls.
+// Storm's Java client begins TLS only with its first call, so a peer may stay silent as long as between two calls. pending.go bounds the
+// number of such peers.
 func (c *conn) authenticate(ctx context.Context) bool {
 	s := c.server
 	// A peer that sends nothing is not reported, because health checks and other Nimbuses connect only to see that the port is open.
-	if c.raw.SetDeadline(time.Now().Add(s.cfg.FrameTimeout)) != nil || c.frames.wait() != nil {
+	if c.raw.SetDeadline(time.Now().Add(s.cfg.ReadIdleTimeout)) != nil || c.frames.wait() != nil {
+		return false
+	}
+	if c.raw.SetDeadline(time.Now().Add(s.cfg.FrameTimeout)) != nil {
 		return false
 	}
 	if err := c.startTLS(ctx); err != nil {

@@ -250,7 +250,7 @@ func TestSlowReaderLeavesItsPlace(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		// The replies fit into the budget: nobody waits for the reader.
 		"WithinBudget": {Workers: 1, WriteTimeout: time.Hour},
-		// They do not fit, so other calls wait until the slow reader times out.
+		// They do not fit, so a slow reader keeps its place until it times out, or until others have waited for it.
 		"BeyondBudget": {Workers: 1, WriteTimeout: 100 * time.Millisecond, MaxBuffered: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -410,14 +410,21 @@ func TestPeerIsRefusedWhenNoneIsIdle(t *testing.T) {
 
 func peerIsRefusedWhenNoneIsIdle(t *testing.T, cfg Config) {
 	t.Helper()
-	s := start(t, cfg, echo())
-	half := plain(t, s.addr)
-	if _, err := half.Write([]byte{0, 0}); err != nil {
+	entered := make(chan struct{}, 2)
+	release := make(chan struct{})
+	s := start(t, cfg, &stub{topologyConf: func(_ context.Context, id string) (string, error) {
+		entered <- struct{}{}
+		<-release
+		return id, nil
+	}})
+	busy := plain(t, s.addr)
+	if _, err := busy.Write(request(t, "getTopologyConf", thrift.CALL, 1, &storm.NimbusGetTopologyConfArgs{ID: "x"})); err != nil {
 		t.Fatal(err)
 	}
-	testbed.Until(t, "peer is in its frame", func() bool { return s.conns.len() == 1 && s.idleCount() == 0 })
+	within(t, entered)
 	closedBy(t, plain(t, s.addr))
-	_ = half.Close()
+	close(release)
+	_ = busy.Close()
 	testbed.Until(t, "the place is free", func() bool { return s.conns.len() == 0 })
 	alive(t, s.addr)
 }

@@ -11,7 +11,7 @@ package rpc
 import "net/netip"
 
 const (
-	// maxPending bounds the handshakes in progress, and with maxSASLMessage the memory that unauthenticated peers can occupy.
+	// maxPending bounds the handshakes that have not begun or not ended, and with maxSASLMessage the memory that unauthenticated peers can occupy.
 	maxPending = 1024
 	// maxExtra bounds the handshakes beyond Config.MaxConns and Config.Files.
 	maxExtra = 8
@@ -99,7 +99,7 @@ func (s *conns) promote(c *conn) (evicted *conn, ok bool) {
 	}
 	if c.extra && !s.takeRoom() {
 		if evicted = s.pending.holder(); evicted == nil {
-			evicted = s.idle.first
+			evicted = s.dispensable()
 		}
 		if evicted == nil {
 			return nil, false

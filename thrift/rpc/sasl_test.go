@@ -93,7 +93,7 @@ func TestBadHandshakesAreClosed(t *testing.T) {
 	t.Parallel()
 	opening := slices.Clip(appendSASL(nil, saslStart, []byte(sasl.DigestMD5)))
 	hasty := start(t, Config{Mechanisms: onlyAnn(), FrameTimeout: 20 * time.Millisecond}, whoAmI())
-	for _, half := range [][]byte{nil, opening[:3], opening, appendSASL(opening, saslOK, nil)} {
+	for _, half := range [][]byte{opening[:3], opening, appendSASL(opening, saslOK, nil)} {
 		c := plain(t, hasty.addr)
 		_, _ = c.Write(half) // the server may have closed it already
 		closedBy(t, c)

@@ -16,9 +16,9 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/netio/intake"
 	"github.com/gust-stream/gust/internal/telemetry/histogram"
 )
 
@@ -44,7 +44,7 @@ type Server struct {
 
 	conns    *conns
 	buffers  *bufferPool
-	budget   *semaphore.Weighted
+	budget   *intake.Budget
 	messages sync.Pool
 	places   chan struct{} // holds one value for each call that runs
 	waiting  atomic.Int64  // calls that wait for one of the Workers
@@ -69,7 +69,7 @@ func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 	s.makeTimings()
 	s.conns = newConns(cfg.MaxConns, cfg.Files)
 	s.buffers = newBufferPool(cfg.MaxRequest)
-	s.budget = semaphore.NewWeighted(cfg.MaxBuffered)
+	s.budget = intake.New(cfg.MaxBuffered)
 	s.places = make(chan struct{}, cfg.Workers)
 	s.messages.New = func() any {
 		m := newMessage(cfg.MaxRequest)
@@ -146,7 +146,7 @@ func (s *Server) accept(ctx, base context.Context) error {
 	return accept.Loop(ctx, listener, retry, func(raw net.Conn) { s.welcome(base, raw) })
 }
 
-// welcome admits a new connection, evicting an idle one if necessary, and starts serving it.
+// welcome admits a new connection, evicting a stalled or idle one if necessary, and starts serving it.
 func (s *Server) welcome(base context.Context, raw net.Conn) {
 	c := newConn(s, raw)
 	evicted, ok := s.conns.add(c)

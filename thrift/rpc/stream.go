@@ -34,9 +34,9 @@ type walker struct {
 func (f *frameReader) readMessage(ctx context.Context, until time.Time) (frame, error) {
 	w := walker{ctx: ctx, until: until, in: f, fr: frame{reader: f, buf: f.pool.get(0)}}
 	if err := w.message(); err != nil {
-		w.fr.discard()
-		return frame{}, fmt.Errorf("read message after %d bytes: %w", w.have, err)
+		return frame{}, fmt.Errorf("read message after %d bytes: %w", w.have, w.fr.discard(err))
 	}
+	w.fr.claim.Arrived()
 	w.fr.data = w.fr.buf.b[:w.have]
 	return w.fr, nil
 }

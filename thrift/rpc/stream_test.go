@@ -18,7 +18,8 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"github.com/google/go-cmp/cmp"
-	"golang.org/x/sync/semaphore"
+
+	"github.com/gust-stream/gust/internal/netio/intake"
 
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -56,7 +57,7 @@ func TestMessagesWithoutFrames(t *testing.T) {
 	want := calls(t)
 	stream := bytes.Join(want, nil)
 	for _, sizes := range [][]byte{nil, {0}, {1, 63, 7}} {
-		budget := semaphore.NewWeighted(limit)
+		budget := intake.New(limit)
 		r := &frameReader{r: &pieces{data: stream, sizes: sizes}, limit: limit, pool: newBufferPool(limit), budget: budget, unframed: true}
 		for i, message := range want {
 			fr, err := r.read(t.Context(), time.Now().Add(patience))
@@ -71,7 +72,7 @@ func TestMessagesWithoutFrames(t *testing.T) {
 		if _, err := r.read(t.Context(), time.Now().Add(patience)); err != io.EOF { //nolint:errorlint // a regular end is the bare value
 			t.Errorf("at the end: %v", err)
 		}
-		if !budget.TryAcquire(limit) {
+		if budget.Used() != 0 {
 			t.Error("part of the budget was not given back")
 		}
 	}
@@ -224,7 +225,7 @@ func FuzzStream(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, stream, sizes []byte) {
 		const limit = 20_000
-		budget := semaphore.NewWeighted(limit)
+		budget := intake.New(limit)
 		r := &frameReader{r: &pieces{data: stream, sizes: sizes}, limit: limit, pool: newBufferPool(limit), budget: budget, unframed: true}
 		for {
 			fr, err := r.read(t.Context(), time.Now().Add(patience))
@@ -245,7 +246,7 @@ func FuzzStream(f *testing.F) {
 			}
 			fr.release()
 		}
-		if !budget.TryAcquire(limit) {
+		if budget.Used() != 0 {
 			t.Fatal("part of the budget was not given back")
 		}
 	})

@@ -247,8 +247,8 @@ func TestTLS(t *testing.T) {
 		t.Errorf("encoded: %q, %v", got, err)
 	}
 
-	hasty := start(t, Config{FrameTimeout: 50 * time.Millisecond, TLS: s.cfg.TLS}, handler) // good clients would not always be in time for it
-	closedBy(t, plain(t, hasty.addr))                                                       // says nothing, which is not logged
+	hasty := start(t, Config{ReadIdleTimeout: 50 * time.Millisecond, TLS: s.cfg.TLS}, handler) // good clients would not always be in time for it
+	closedBy(t, plain(t, hasty.addr))                                                          // says nothing, which is not logged
 	c := plain(t, s.addr)
 	if _, err := c.Write(request(t, "getTopologyConf", thrift.CALL, 1, &storm.NimbusGetTopologyConfArgs{ID: "x"})); err != nil {
 		t.Fatal(err)

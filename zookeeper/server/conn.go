@@ -5,6 +5,7 @@
 package server
 
 import (
+	"context"
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/identity/sasl"
+	"github.com/gust-stream/gust/internal/netio/intake"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
@@ -28,7 +30,7 @@ const (
 	// inFlight is how many requests of one connection may wait for their answer.
 	inFlight = 64
 	// maxPending and maxPendingAll bound the bytes of responses and events that wait for slow clients, for one connection and for all. A
-	// connection that exceeds either is closed.
+	// connection that exceeds either is closed, unless no more than smallFrame waits for it.
 	maxPending    = 32 << 20
 	maxPendingAll = 256 << 20
 	// keepBuffer is the largest output buffer that an idle connection keeps, in bytes.
@@ -43,8 +45,9 @@ type conn struct {
 	nc     net.Conn
 	stream io.ReadWriter // nc, or TLS on it; closing nc never blocks, unlike closing that
 	id     uint64
-	slot   chan struct{} // holds one token for each unanswered request
-	done   chan struct{} // closed with the connection
+	slot   chan struct{}   // holds one token for each unanswered request
+	life   context.Context //nolint:containedctx // it ends with the connection
+	end    context.CancelFunc
 
 	mu      sync.Mutex // guards the fields below
 	pending []byte
@@ -67,7 +70,8 @@ type conn struct {
 }
 
 func newConn(s *Server, nc net.Conn, id uint64) *conn {
-	c := &conn{s: s, nc: nc, stream: nc, id: id, slot: make(chan struct{}, inFlight), done: make(chan struct{})}
+	c := &conn{s: s, nc: nc, stream: nc, id: id, slot: make(chan struct{}, inFlight)}
+	c.life, c.end = context.WithCancel(context.Background())
 	if s.cfg.TLS != nil {
 		c.stream = tls.Server(nc, s.cfg.TLS)
 	}
@@ -86,7 +90,7 @@ func (c *conn) closeLocked() {
 		return
 	}
 	c.closed = true
-	close(c.done)
+	c.end()
 	_ = c.nc.Close() // the socket is released even on an error
 	c.s.outBytes.Add(-int64(len(c.pending)))
 	c.pending = nil
@@ -101,7 +105,7 @@ func (c *conn) isClosed() bool {
 // read hands requests to the engine until the connection ends.
 func (c *conn) read() {
 	defer c.close()
-	if err := c.readAll(); err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
+	if err := c.readAll(); err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) && !errors.Is(err, context.Canceled) {
 		level := zap.WarnLevel // The client has violated the protocol.
 		if _, lost := errors.AsType[net.Error](err); lost {
 			level = zap.DebugLevel // Lost connections are routine.
@@ -126,12 +130,12 @@ func (c *conn) readAll() error {
 		if _, err := io.ReadFull(c.stream, head[:]); err != nil {
 			return err
 		}
-		frame, err := c.readBody(int32(binary.BigEndian.Uint32(head[:])))
+		frame, claim, err := c.readBody(int32(binary.BigEndian.Uint32(head[:])))
 		if err != nil {
 			return err
 		}
-		if !c.deliver(request{c: c, kind: kindFrame, frame: frame, step: c.stepSASL(frame)}) {
-			c.s.handled(frame)
+		if !c.deliver(request{c: c, kind: kindFrame, frame: frame, claim: claim, step: c.stepSASL(frame)}) {
+			claim.Release()
 			return nil
 		}
 	}
@@ -141,52 +145,57 @@ func (c *conn) readAll() error {
 func (c *conn) deliver(r request) bool {
 	select {
 	case c.slot <- struct{}{}:
-	case <-c.done:
+	case <-c.life.Done():
 		return false
 	}
 	select {
 	case c.s.reqs <- r:
 		return true
-	case <-c.done:
+	case <-c.life.Done():
 	case <-c.s.stopped:
 	}
 	return false
 }
 
-// handled returns the memory that readBody took from the budget for a frame.
-func (s *Server) handled(frame []byte) {
-	if len(frame) > smallFrame {
-		s.large.give(len(frame))
-	}
-}
-
-// readBody reads a frame of n bytes. The buffer grows as bytes arrive, so announcing a large frame allocates little.
-func (c *conn) readBody(n int32) ([]byte, error) {
+// readBody reads a frame of n bytes. The claim is its share of the budget, which is nil for a small frame.
+func (c *conn) readBody(n int32) ([]byte, *intake.Claim, error) {
 	limit := c.s.cfg.MaxFrame
 	if n < 0 || int(n) > limit {
-		return nil, fmt.Errorf("frame of %d bytes announced, at most %d are taken", n, limit)
+		return nil, nil, fmt.Errorf("frame of %d bytes announced, at most %d are taken", n, limit)
 	}
-	if err := c.nc.SetReadDeadline(time.Now().Add(frameTimeout)); err != nil {
-		return nil, err
+	until := time.Now().Add(frameTimeout)
+	if err := c.nc.SetReadDeadline(until); err != nil {
+		return nil, nil, err
 	}
-	size := int(n)
-	if size <= smallFrame {
-		b := make([]byte, size)
-		_, err := io.ReadFull(c.stream, b)
-		return b, err
+	b := make([]byte, min(n, smallFrame))
+	if _, err := io.ReadFull(c.stream, b); err != nil || n <= smallFrame {
+		return b, nil, err
 	}
-	if !c.s.large.take(size, c.done) {
-		return nil, net.ErrClosed
+	ctx, cancel := context.WithDeadline(c.life, until)
+	defer cancel()
+	claim := c.s.large.Claim(c.close)
+	b, err := c.readRest(ctx, claim, b, int(n))
+	if err == nil {
+		claim.Arrived()
+		return b, claim, nil
 	}
-	b := make([]byte, 0, smallFrame)
-	for len(b) < size {
-		if len(b) == cap(b) {
-			b = append(b, 0)[:len(b)]
+	if claim.Release() {
+		err = intake.ErrStalled
+	}
+	return nil, nil, err
+}
+
+// readRest extends b to size bytes. It doubles the buffer only when that is full, so announcing a large frame takes no memory.
+func (c *conn) readRest(ctx context.Context, claim *intake.Claim, b []byte, size int) ([]byte, error) {
+	for charged := 0; len(b) < size; charged = len(b) {
+		next := min(2*len(b), size)
+		if err := claim.Take(ctx, int64(next-charged)); err != nil {
+			return nil, fmt.Errorf("wait for the memory of a frame of %d bytes: %w", size, err)
 		}
-		m, err := io.ReadFull(c.stream, b[len(b):min(cap(b), size)])
-		b = b[:len(b)+m]
-		if err != nil {
-			c.s.large.give(size)
+		bigger := make([]byte, next)
+		have := copy(bigger, b)
+		b = bigger
+		if _, err := io.ReadFull(c.stream, b[have:]); err != nil {
 			return nil, err
 		}
 	}
@@ -202,7 +211,8 @@ func (c *conn) send(b []byte, answers int, last bool) {
 		return
 	}
 	total := c.s.outBytes.Add(int64(len(b)))
-	if len(c.pending) > 0 && (len(c.pending)+len(b) > maxPending || total > maxPendingAll) {
+	tooMuch := len(c.pending)+len(b) > maxPending || total > maxPendingAll
+	if tooMuch && len(c.pending) > smallFrame {
 		c.s.outBytes.Add(-int64(len(b)))
 		c.s.log.Warn("connection reads too slowly", zap.Stringer("peer", c.nc.RemoteAddr()), zap.Int("bytes", len(c.pending)))
 		c.closeLocked()

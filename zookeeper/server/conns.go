@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the set of open connections and their shared memory budget.
+// This file holds the set of open connections.
 
 package server
 
 import (
 	"container/list"
-	"sync"
 
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
@@ -73,40 +72,4 @@ func (cs *conns) all() []*conn {
 		out = append(out, c)
 	}
 	return out
-}
-
-// budget is memory that several connections share.
-type budget struct {
-	mu   sync.Mutex // guards the fields below
-	free int64
-	more chan struct{} // closed and replaced when free grows
-}
-
-func newBudget(n int64) *budget { return &budget{free: n, more: make(chan struct{})} }
-
-// take waits until n bytes are free and takes them. It returns false if done is closed first.
-func (b *budget) take(n int, done <-chan struct{}) bool {
-	for {
-		b.mu.Lock()
-		if b.free >= int64(n) {
-			b.free -= int64(n)
-			b.mu.Unlock()
-			return true
-		}
-		more := b.more
-		b.mu.Unlock()
-		select {
-		case <-more:
-		case <-done:
-			return false
-		}
-	}
-}
-
-func (b *budget) give(n int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.free += int64(n)
-	close(b.more)
-	b.more = make(chan struct{})
 }

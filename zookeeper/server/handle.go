@@ -17,7 +17,7 @@ import (
 
 // handle executes one request of a connection.
 func (e *engine) handle(r request) {
-	defer e.s.handled(r.frame)
+	defer r.claim.Release()
 	switch {
 	case r.kind == kindGone:
 		e.gone(r.c)

@@ -41,7 +41,7 @@ func (c *conn) awaitAdmission(hello []byte) (admitted bool, err error) {
 			if admitted {
 				return true, nil
 			}
-		case <-c.done:
+		case <-c.life.Done():
 			return false, nil
 		case <-c.s.stopped:
 			return false, nil

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/disk/wal"
 	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/netio/intake"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -29,8 +30,8 @@ type Server struct {
 
 	reqs     chan request // from all connections to the engine
 	stopped  chan struct{}
-	outBytes atomic.Int64 // answers that wait in all connections' buffers
-	large    *budget      // memory for big requests that are still arriving
+	outBytes atomic.Int64   // answers that wait in all connections' buffers
+	large    *intake.Budget // memory for big requests that are still arriving
 	metrics  metrics
 
 	mu       sync.Mutex // guards the fields below
@@ -57,6 +58,8 @@ type request struct {
 	kind  requestKind
 	frame []byte
 	step  *saslStep // for a SASL request
+	// claim is the memory of a large frame, or nil.
+	claim *intake.Claim
 	// admitted, unless it is nil, receives whether the connection is admitted once the request has been handled.
 	admitted chan<- bool
 }
@@ -95,7 +98,7 @@ func New(cfg Config, logger *zap.Logger) (*Server, error) {
 	return &Server{
 		cfg: cfg, log: logger.Named("zookeeper"),
 		reqs: make(chan request, requestQueue), stopped: make(chan struct{}),
-		large:  newBudget(largeBudget),
+		large:  intake.New(largeBudget),
 		conns:  open,
 		wall:   time.Now,
 		mono:   func() time.Duration { return time.Since(started) },
