@@ -17,9 +17,26 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// maxError bounds a decoded component error in bytes. It is lower than the general limit, because workers write these errors and Nimbus
-// reads those of all topologies periodically.
-const maxError = 1 << 20
+// listingReserve is the znode.Reserve of a list of Thrift entries, in bytes. It holds the ten errors that Storm keeps of a component.
+const listingReserve = 16 << 20
+
+// limitOf returns the limit for a kind of entry.
+func limitOf(value thrift.TStruct) znode.Limit {
+	switch value.(type) {
+	case *storm.NimbusSummary, *versionedSummary, *storm.ProfileRequest, *storm.PrivateWorkerKey:
+		return znode.Limit{Most: 32 << 10}
+	case *storm.SupervisorInfo: // Every port may be a slot, and in use.
+		return znode.Limit{Most: 2 << 20, Ratio: 32}
+	case *storm.ErrorInfo: // The trace of a stack overflow is very repetitive.
+		return znode.Limit{Most: 1 << 20}
+	case *storm.StormBase, *storm.Credentials, *storm.LogConfig: // Their content has come in requests to Nimbus.
+		return znode.Limit{Most: 16 << 20, Ratio: znode.UsualRatio}
+	case *storm.Assignment: // An executor takes about 120 bytes.
+		return znode.Limit{Most: znode.MaxPayload, Ratio: znode.UsualRatio}
+	default: // Blobs and statistics are decoded one at a time, and may rightly repeat themselves.
+		return znode.Limit{Most: znode.MaxPayload}
+	}
+}
 
 // Pack compresses the content of a znode or a blob.
 func Pack(plain []byte) ([]byte, error) { return znode.Pack(plain) }
@@ -48,15 +65,21 @@ func Encode(ctx context.Context, value thrift.TStruct) ([]byte, error) {
 	return Gzip.Encode(ctx, value)
 }
 
-// Decode fills a struct from the bytes of a znode or a blob. Bytes that UnpackStruct refuses or that hold another struct are an error.
+// Decode fills a struct from the bytes of a znode or a blob. Bytes that UnpackStruct refuses, that expand beyond the limit of their kind or
+// that hold another struct are an error.
 func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
-	limit := znode.MaxPayload
-	fault, isFault := value.(*storm.ErrorInfo)
-	if isFault {
-		limit = maxError
-	}
-	plain, err := znode.UnpackStruct(data, limit)
-	if isFault && errors.Is(err, znode.ErrExpands) { // its time, host and port follow the text, so they are lost
+	return decodeListed(ctx, data, value, nil)
+}
+
+// decodeListed is Decode for one of several entries that are kept together.
+func decodeListed(ctx context.Context, data []byte, value thrift.TStruct, reserve *znode.Reserve) error {
+	var plain []byte
+	err := reserve.Decode(len(data), limitOf(value), func(limit int) (_ int, err error) {
+		plain, err = znode.UnpackStruct(data, limit)
+		return len(plain), err
+	})
+	if fault, isFault := value.(*storm.ErrorInfo); isFault && errors.Is(err, znode.ErrExpands) {
+		// Its time, host and port follow the text, so they are lost.
 		*fault = storm.ErrorInfo{Error: "an error of more than 1 MiB was reported; the worker.log has it"}
 		return nil
 	}

@@ -10,6 +10,8 @@ import (
 	"fmt"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/znode"
 )
 
 // eventsNode holds the newest events of the site. The leading Nimbus alone writes it.
@@ -158,7 +160,7 @@ func (s *State) decodeEvents(data []byte) []Event {
 		return nil
 	}
 	var log eventLog
-	text, err := Unpack(data)
+	text, err := znode.UnpackText[eventLog](data, nil)
 	if err == nil {
 		err = json.Unmarshal(text, &log)
 	}

@@ -17,14 +17,17 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/zstdframe"
+	"github.com/gust-stream/gust/internal/znode"
 )
 
 // Format is the compression of the Thrift structs in znodes and blobs.
@@ -48,15 +51,22 @@ func FormatOf(conf config.Conf) Format {
 	return Gzip
 }
 
-// Encode returns a struct as the bytes of a znode or a blob.
+// Encode returns a struct as the bytes of a znode or a blob. The result is within the ratio that Decode allows for its kind.
 func (f Format) Encode(ctx context.Context, value thrift.TStruct) ([]byte, error) {
 	plain := thrift.NewTMemoryBuffer()
 	if err := value.Write(ctx, thrift.NewTBinaryProtocolConf(plain, nil)); err != nil {
 		return nil, fmt.Errorf("encode %T: %w", value, err)
 	}
+	limit := limitOf(value)
+	if plain.Len() > limit.Most && limit.Ratio > 0 {
+		return nil, fmt.Errorf("encode %T: %d bytes, at most %d: %w", value, plain.Len(), limit.Most, znode.ErrTooLarge)
+	}
 	packed, err := f.pack(plain.Bytes())
 	if err != nil {
 		return nil, fmt.Errorf("encode %T: %w", value, err)
+	}
+	if limit.Ratio > 0 && plain.Len() > limit.For(len(packed)) { // It is so repetitive that readers would refuse it.
+		packed = f.pad(packed, plain.Len()/limit.Ratio+1)
 	}
 	return packed, nil
 }
@@ -70,4 +80,15 @@ func (f Format) pack(plain []byte) ([]byte, error) {
 	default:
 		return Pack(plain)
 	}
+}
+
+// pad adds at least n bytes that expand to nothing, in the form of empty blocks before the first one.
+func (f Format) pad(packed []byte, n int) []byte {
+	header := 10                    // of Pack, which writes no optional fields
+	block := "\x00\x00\x00\xff\xff" // RFC 1951, section 3.2.4
+	if f == Zstd {
+		header = zstdframe.HeaderLen(packed)
+		block = "\x00\x00\x00" // RFC 8878, section 3.1.1.2
+	}
+	return slices.Insert(packed, header, bytes.Repeat([]byte(block), n/len(block)+1)...)
 }

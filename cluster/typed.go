@@ -235,21 +235,33 @@ func read[T any, P structOf[T]](ctx context.Context, s *State, dir, name string,
 	return value, nil
 }
 
-// readAll returns all children of dir decoded, by name, without those that vanished meanwhile.
+// readAll returns all children of dir decoded, by name, without those that vanished meanwhile. It logs and skips a child that cannot be
+// decoded.
 func readAll[T any, P structOf[T]](ctx context.Context, s *State, dir string, fresh func() P) ([]P, error) {
 	names, err := s.sorted(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
 	var found []P
+	reserve := znode.NewReserve(listingReserve)
 	for _, name := range names {
-		value, err := read(ctx, s, dir, name, fresh())
+		node, err := znode.Child(dir, name)
 		if err != nil {
 			return nil, err
 		}
-		if value != nil {
-			found = append(found, value)
+		data, err := s.get(ctx, node)
+		if err != nil {
+			return nil, err
 		}
+		if data == nil {
+			continue
+		}
+		value := fresh()
+		if err := decodeListed(ctx, data, value, reserve); err != nil {
+			s.log.Warn("skipping a znode that cannot be decoded", zap.String("znode", node), zap.Error(err))
+			continue
+		}
+		found = append(found, value)
 	}
 	return found, nil
 }

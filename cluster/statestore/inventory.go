@@ -95,6 +95,7 @@ func (s *Store) Inventories(ctx context.Context) (map[string]Inventory, error) {
 		return nil, err
 	}
 	reports := make(map[string]Inventory, len(ids))
+	reserve := znode.NewReserve(znode.MaxPayload)
 	for _, id := range ids {
 		data, err := s.nodes.Get(ctx, inventoriesDir+"/"+id)
 		if err != nil {
@@ -103,7 +104,7 @@ func (s *Store) Inventories(ctx context.Context) (map[string]Inventory, error) {
 		if data == nil {
 			continue // it was removed between the two reads
 		}
-		report, err := decodeInventory(data)
+		report, err := decodeInventory(data, reserve)
 		if err != nil {
 			s.nodes.Log().Warn("skipping a supervisor's inventory of keyed states that cannot be decoded", zap.String("node", id), zap.Error(err))
 			continue
@@ -123,12 +124,12 @@ func (s *Store) Inventory(ctx context.Context, supervisorID string) (Inventory, 
 	if err != nil || data == nil {
 		return Inventory{}, err
 	}
-	return decodeInventory(data)
+	return decodeInventory(data, nil)
 }
 
-func decodeInventory(data []byte) (Inventory, error) {
+func decodeInventory(data []byte, reserve *znode.Reserve) (Inventory, error) {
 	var report Inventory
-	text, err := znode.Unpack(data)
+	text, err := znode.UnpackText[Inventory](data, reserve)
 	if err != nil {
 		return report, err
 	}

@@ -89,6 +89,7 @@ func (s *Store) RecordsOf(ctx context.Context, topology, owner string) (records 
 	}
 	prefix := strings.TrimSuffix(stateapi.Name{Topology: topology, Owner: owner}.Key(), "&0")
 	var mu sync.Mutex
+	reserve := znode.NewReserve(znode.MaxPayload)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(recordReaders)
 	for _, name := range names {
@@ -96,7 +97,7 @@ func (s *Store) RecordsOf(ctx context.Context, topology, owner string) (records 
 			continue
 		}
 		group.Go(func() error {
-			record, _, err := znode.ReadJSON[replica.SetRecord](ctx, s.nodes, recordsDir+"/"+name)
+			record, _, err := znode.ReadListed[replica.SetRecord](ctx, s.nodes, recordsDir+"/"+name, reserve)
 			if err == nil && record.Exists() {
 				mu.Lock()
 				defer mu.Unlock()

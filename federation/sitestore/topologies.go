@@ -33,11 +33,15 @@ func RemoveTopology(batch znode.Batch, topologyID string) {
 
 // Topology returns the record of a multi-site topology, or nil if the topology has none.
 func (s *Store) Topology(ctx context.Context, topologyID string) (*multisite.Record, error) {
+	return s.topology(ctx, topologyID, nil)
+}
+
+func (s *Store) topology(ctx context.Context, topologyID string, reserve *znode.Reserve) (*multisite.Record, error) {
 	node, err := znode.Child(topologiesDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
-	one, _, err := znode.ReadJSON[*multisite.Record](ctx, s.nodes, node)
+	one, _, err := znode.ReadListed[*multisite.Record](ctx, s.nodes, node, reserve)
 	if one == nil || err != nil {
 		return nil, err
 	}
@@ -75,8 +79,9 @@ func (s *Store) Topologies(ctx context.Context) ([]multisite.Record, error) {
 
 func (s *Store) topologiesWithIDs(ctx context.Context, ids []string) ([]multisite.Record, error) {
 	all := make([]multisite.Record, 0, len(ids))
+	reserve := znode.NewReserve(znode.MaxPayload)
 	for _, id := range ids {
-		one, err := s.Topology(ctx, id)
+		one, err := s.topology(ctx, id, reserve)
 		if err != nil {
 			return nil, err
 		}

@@ -39,8 +39,10 @@ func PackJSON[T any](value T) ([]byte, error) {
 }
 
 // UnpackJSON decodes a payload of PackJSON. Another envelope version is an error.
-func UnpackJSON[T any](data []byte) (value T, err error) {
-	text, err := Unpack(data)
+func UnpackJSON[T any](data []byte) (T, error) { return unpackJSON[T](data, nil) }
+
+func unpackJSON[T any](data []byte, reserve *Reserve) (value T, err error) {
+	text, err := UnpackText[T](data, reserve)
 	if err != nil {
 		return value, err
 	}
@@ -57,6 +59,11 @@ func UnpackJSON[T any](data []byte) (value T, err error) {
 // ReadJSON reads a znode. changes is the number of writes to it, including its creation: the ZooKeeper version plus one, or 0 if the znode
 // does not exist. An error with changes above 0 means that the znode was read but cannot be decoded.
 func ReadJSON[T any](ctx context.Context, c Conn, node string) (value T, changes int32, err error) {
+	return ReadListed[T](ctx, c, node, nil)
+}
+
+// ReadListed is ReadJSON for one of several znodes whose values are kept together.
+func ReadListed[T any](ctx context.Context, c Conn, node string, reserve *Reserve) (value T, changes int32, err error) {
 	var data []byte
 	var stat *zk.Stat
 	err = c.Read(ctx, func() (err error) {
@@ -68,7 +75,7 @@ func ReadJSON[T any](ctx context.Context, c Conn, node string) (value T, changes
 	}
 	if err == nil {
 		changes = stat.Version + 1
-		value, err = UnpackJSON[T](data)
+		value, err = unpackJSON[T](data, reserve)
 	}
 	if err != nil {
 		return value, changes, fmt.Errorf("read %s: %w", node, err)
@@ -93,11 +100,12 @@ func EachJSON[T any](ctx context.Context, c Conn, dir string, do func(name strin
 // eachJSON passes do the index of each znode that exists.
 func eachJSON[T any](ctx context.Context, c Conn, nodes []string, do func(i int, value T, changes int32)) error {
 	var mu sync.Mutex
+	reserve := NewReserve(MaxPayload)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxReaders)
 	for i, node := range nodes {
 		group.Go(func() error {
-			value, changes, err := ReadJSON[T](ctx, c, node)
+			value, changes, err := ReadListed[T](ctx, c, node, reserve)
 			switch {
 			case err != nil && changes == 0:
 				return err

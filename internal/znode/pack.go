@@ -18,7 +18,8 @@ import (
 	"github.com/gust-stream/gust/internal/format/zstdframe"
 )
 
-// MaxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end.
+// MaxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end. Most kinds of entry have a lower
+// [Limit].
 const MaxPayload = 64 << 20
 
 // Pack compresses the content of a znode or a blob.

@@ -23,6 +23,13 @@ var ErrTooLarge = errors.New("zstd frame expands beyond the limit")
 // Is reports whether data begins with a frame.
 func Is(data []byte) bool { return len(data) >= len(magic) && string(data[:len(magic)]) == magic }
 
+// HeaderLen returns the offset of the first block in a result of Encode.
+func HeaderLen(frame []byte) int {
+	var header zstd.Header
+	_ = header.Decode(frame) // Encode has written it
+	return header.HeaderSize
+}
+
 // Decoder decompresses frames. It is for one goroutine, starts none, and needs no closing.
 type Decoder struct {
 	// Limit bounds a result in bytes. It must not change after the first call.

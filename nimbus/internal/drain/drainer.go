@@ -134,8 +134,9 @@ func (d *Drainer) Load(ctx context.Context) error {
 		return err
 	}
 	all := model.Drains{}
+	reserve := znode.NewReserve(znode.MaxPayload)
 	for _, child := range children {
-		order, changes, err := znode.ReadJSON[model.Drain](ctx, d.Store.Nodes(), drainsDir+"/"+child)
+		order, changes, err := znode.ReadListed[model.Drain](ctx, d.Store.Nodes(), drainsDir+"/"+child, reserve)
 		if err != nil && changes == 0 { // The name of a damaged znode says enough.
 			return err
 		}

@@ -31,8 +31,9 @@ func (c *Controller) Load(ctx context.Context, topologies []*model.Topology) err
 	}
 	var all []*model.Versions
 	held := map[string]bool{}
+	reserve := znode.NewReserve(znode.MaxPayload)
 	for _, name := range names {
-		v, changes, err := znode.ReadJSON[*model.Versions](ctx, c.Store.Nodes(), historyDir+"/"+name)
+		v, changes, err := znode.ReadListed[*model.Versions](ctx, c.Store.Nodes(), historyDir+"/"+name, reserve)
 		switch {
 		case changes == 0 && err != nil:
 			return err
