@@ -27,8 +27,13 @@ func helmProgram(t *testing.T) string {
 	return filepath.Join(testbed.NeedPart(t, "build/helm", "make helm"), "bin", "helm")
 }
 
-// helm runs a command that needs no cluster, with the image and further values.
+// helm runs a command that needs no cluster. The values are merged into a list of trusted networks.
 func helm(t *testing.T, values string, args ...string) (string, error) {
+	t.Helper()
+	return helmWithOnly(t, values, append(args, "--values", "testdata/trusted.yaml")...)
+}
+
+func helmWithOnly(t *testing.T, values string, args ...string) (string, error) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "values.yaml")
 	testbed.Must(t, os.WriteFile(file, []byte(values), 0o600))
@@ -181,6 +186,7 @@ func TestAChangeRestartsOnlyTheDaemonsThatItConcerns(t *testing.T) {
 	for values, want := range map[string][]string{
 		"supervisor: {replicas: 5}":                       nil,
 		"config: {topology.workers: 2}":                   {"nimbus", "supervisor"},
+		"config: {gust.trusted.networks: [10.0.0.0/8]}":   {"zookeeper", "nimbus", "supervisor"},
 		"config: {storm.zookeeper.session.timeout: 9000}": {"zookeeper", "nimbus", "supervisor"},
 	} {
 		after := render(t, values)

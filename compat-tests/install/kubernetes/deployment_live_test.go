@@ -31,11 +31,13 @@ spec:
   initContainers:
     - {name: copy, image: "localhost/topologies:latest", imagePullPolicy: Never, command: [cp, /app/ids, /out/], volumeMounts: [{name: app, mountPath: /out}]}
   containers:
-    - {name: zookeeper, image: "` + kubetest.Image + `", imagePullPolicy: Never, args: [gust, zookeeper]}
+    - {name: zookeeper, image: "` + kubetest.Image + `", imagePullPolicy: Never, args: [gust, zookeeper],
+       env: [{name: GUST_TRUSTED_NETWORKS, value: ` + kubetest.Pods + `}]}
     - name: nimbus
       image: ` + kubetest.Image + `
       imagePullPolicy: Never
       args: [storm, nimbus, -c, storm.local.hostname=nimbus]
+      env: [{name: GUST_TRUSTED_NETWORKS, value: ` + kubetest.Pods + `}]
       volumeMounts: [{name: app, mountPath: /app}]
   volumes: [{name: app, emptyDir: {}}]
 ---
@@ -53,7 +55,7 @@ spec:
           image: ` + kubetest.Image + `
           imagePullPolicy: Never
           command: [storm, supervisor, -c, storm.local.hostname=$(ADDRESS)]
-          env: [{name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]
+          env: [{name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}, {name: GUST_TRUSTED_NETWORKS, value: ` + kubetest.Pods + `}]
           volumeMounts: [{name: data, mountPath: /data}, {name: state, mountPath: /dev/shm}]
       volumes: [{name: data, emptyDir: {}}, {name: state, emptyDir: {medium: Memory}}]
 `

@@ -101,7 +101,7 @@ func TestTheChartKeepsStateThroughAllThatThePageDoes(t *testing.T) {
 	uninstall := p.take("helm uninstall")
 	helmTest := p.take("helm test")
 
-	c.must(c.Write("values.yaml", "image: "+kubetest.Image))
+	c.must(c.Write("values.yaml", "image: "+kubetest.Image+"\nconfig: {"+kubetest.Trusted+"}"))
 	c.run(install)
 	c.run(helmTest)
 	c.run(uninstall)

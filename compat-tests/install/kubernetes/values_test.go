@@ -111,15 +111,15 @@ topologies: [{name: flow, image: flow, path: /app/flow}]
 
 func TestValuesOpenAndCloseTheCluster(t *testing.T) {
 	t.Parallel()
-	const both = "networkPolicy: {enabled: true}\nserviceMonitor: {enabled: true, labels: {release: prom}}\n"
-	plain := renderJSON(t, both+"topologies: [{name: a, image: a, path: /a}]")
+	const monitored = "serviceMonitor: {enabled: true, labels: {release: prom}}\n"
+	plain := renderJSON(t, monitored+"topologies: [{name: a, image: a, path: /a}]")
 	expectParts(t, plain, "NetworkPolicy/gust",
 		`"ingress":[{"from":[{"podSelector":{"matchLabels":{"app.kubernetes.io/instance":"gust"}}}]},{"ports":[{"port":"metrics"}]}]`)
 	expectParts(t, plain, "Job/gust-a-ca9781", `"labels":{"app.kubernetes.io/instance":"gust"}`)
 	expectParts(t, plain, "ServiceMonitor/gust", `"endpoints":[{"port":"metrics"}]`, `"release":"prom"`, `"app.kubernetes.io/component":"metrics"`)
 	expectParts(t, plain, "Service/gust-metrics", `"targetPort":"metrics"`, `"app.kubernetes.io/component":"metrics"`)
 
-	secured := renderJSON(t, both+everything+"ui: {ingress: {enabled: true, host: ui.example.com, className: nginx, tlsSecret: web}}")
+	secured := renderJSON(t, monitored+everything+"ui: {ingress: {enabled: true, host: ui.example.com, className: nginx, tlsSecret: web}}")
 	expectParts(t, secured, "NetworkPolicy/gust", `[{"port":"metrics"},{"port":8443},{"port":6629},{"port":3772},{"port":3775}]`)
 	expectParts(t, secured, "ServiceMonitor/gust", `"scheme":"https"`, `{"key":"metrics.token","name":"gust-secure"}`,
 		`"serverName":"metrics.gust.default.svc.cluster.local"`)
@@ -127,10 +127,41 @@ func TestValuesOpenAndCloseTheCluster(t *testing.T) {
 
 	zones := renderJSON(t, "supervisor: {spreadOverZones: true}")
 	expectParts(t, zones, "StatefulSet/gust-supervisor", `"name":"ZONE"`, `"topologyKey":"topology.kubernetes.io/zone"`)
-	for _, name := range []string{"NetworkPolicy/gust", "ServiceMonitor/gust", "Ingress/gust-ui"} {
+	for _, name := range []string{"ServiceMonitor/gust", "Ingress/gust-ui"} {
 		if zones[name] != "" {
 			t.Errorf("%s exists by default", name)
 		}
+	}
+}
+
+func TestTheChartNeedsLoginsOrTrustedNetworks(t *testing.T) {
+	t.Parallel()
+	for _, values := range []string{"", "config: {gust.trusted.networks: []}", "config: {gust.trusted.networks: null}"} {
+		for _, mode := range []string{"--is-upgrade=false", "--is-upgrade"} {
+			text, err := helmWithOnly(t, "image: gust\n"+values, "template", "gust", mode)
+			hasRemedies := strings.Contains(text, "set secureSecret") && strings.Contains(text, "config: {gust.trusted.networks: [")
+			if err == nil || !hasRemedies {
+				t.Errorf("%q with %s: %v: %.500s", values, mode, err, text)
+			}
+		}
+	}
+	for _, values := range []string{"secureSecret: all", "config: {gust.trusted.networks: [10.0.0.0/8]}"} {
+		if text, err := helmWithOnly(t, "image: gust\n"+values, "template", "gust"); err != nil || !strings.Contains(text, "kind: NetworkPolicy") {
+			t.Errorf("%q gives no NetworkPolicy: %v: %.500s", values, err, text)
+		}
+	}
+	if policy := renderJSON(t, "networkPolicy: {enabled: false}")["NetworkPolicy/gust"]; policy != "" {
+		t.Errorf("the NetworkPolicy cannot be turned off: %s", policy)
+	}
+}
+
+func TestBrowsersReachAUIWithoutLoginByItsNames(t *testing.T) {
+	t.Parallel()
+	for _, own := range []string{"proxy", "[proxy]"} {
+		objects := renderJSON(t, "ui: {ingress: {enabled: true, host: ui.example.com}}\nconfig: {gust.http.hostnames: "+own+"}")
+		expectParts(t, objects, "ConfigMap/gust",
+			`gust.http.hostnames:\n- proxy\n- gust-ui\n- gust-ui.default\n- gust-ui.default.svc\n- gust-ui.default.svc.cluster.local\n- ui.example.com\n`)
+		expectParts(t, objects, "NetworkPolicy/gust", `[{"port":"metrics"},{"port":8080}]`)
 	}
 }
 

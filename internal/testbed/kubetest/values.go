@@ -19,11 +19,19 @@ const (
 	Sequence = "sequence"
 )
 
+const (
+	// Pods is the range of the pods' addresses in scripts/kubernetes.
+	Pods = "10.78.0.0/16"
+	// Trusted is the entry of config that admits them.
+	Trusted = "gust.trusted.networks: [" + Pods + "]"
+)
+
 // values suit a machine with two cores. Drains can leave two supervisors on the node that is then lost, so the third has a slot for every worker.
 const values = `
 image: ` + Image + `
 supervisor: {slots: 6, stateMemory: 2Gi, resources: {requests: {cpu: 10m, memory: 128Mi}, limits: {memory: 7Gi}}}
 config:
+  ` + Trusted + `
   worker.childopts: -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
   gust.update.healthy.secs: 3
   topology.spout.wait.progressive.level3.sleep.millis: 10

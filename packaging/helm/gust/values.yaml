@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# docs/operate/kubernetes.md explains the chart. Only the image must be set.
+# docs/operate/kubernetes.md explains the chart. You must set the image, and either secureSecret or gust.trusted.networks in config.
 
 # The image that packaging/container/Dockerfile builds, with its tag.
 image: ""
@@ -10,7 +10,8 @@ clusterDomain: cluster.local
 # The class of all volumes; "" is the cluster's default.
 storageClass: ""
 
-# Entries of storm.yaml. They replace those of the chart.
+# Entries of storm.yaml. They replace those of the chart. Without secureSecret, list the range of the pods' addresses here, as in
+# {gust.trusted.networks: [10.244.0.0/16]}.
 config: {}
 
 # The Secret that secures the cluster. Its key secure.tgz has a host's and a user's directory from "gust secure init".
@@ -28,7 +29,7 @@ prometheus: true
 serviceMonitor: {enabled: false, labels: {}}
 # A NetworkPolicy that admits only the release's own pods. Others still reach the metrics, the gateway and DRPC's client ports, and the UI
 # if it is secured or has an Ingress.
-networkPolicy: {enabled: false}
+networkPolicy: {enabled: true}
 
 # The user, group and fsGroup of all pods. With "auto", the platform assigns them, as OpenShift does.
 userId: 1000
@@ -90,7 +91,8 @@ supervisor:
 
 ui:
   enabled: true
-  # A secured UI needs its users' certificates, so the controller must pass TLS through. Without secureSecret, the UI admits everybody.
+  # A secured UI needs its users' certificates, so the controller must pass TLS through. Without secureSecret, the UI
+  # admits everybody whom the controller lets in.
   ingress: {enabled: false, host: "", className: "", tlsSecret: "", annotations: {}}
   resources: {requests: {cpu: 20m, memory: 64Mi}}
   nodeSelector: {}

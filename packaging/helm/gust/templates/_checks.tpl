@@ -51,6 +51,13 @@ resource-aware scheduler limits. For other schedulers this assumes six executors
 {{- fail "image is not set; build packaging/container/Dockerfile, push it, and add --set image=REGISTRY/gust:TAG" }}
 {{- end }}
 
+{{- if not (or .Values.secureSecret (get .Values.config "gust.trusted.networks")) }}
+{{- fail `the cluster must know whom to let in. Do one of these, as docs/operate/kubernetes.md describes:
+  Require certificates on every port: run "gust secure init", and set secureSecret.
+  Or trust the pods' addresses without a login, with your cluster's range in a value like this one:
+    config: {gust.trusted.networks: [10.244.0.0/16]}` }}
+{{- end }}
+
 {{- if and .Values.supervisorSecret (or (not .Values.secureSecret) (eq .Values.supervisorSecret .Values.secureSecret)) }}
 {{- fail "supervisorSecret needs secureSecret, and must name another Secret; see docs/operate/kubernetes.md" }}
 {{- end }}

@@ -27,14 +27,35 @@
 {{- range $key, $value := .Values.config }}
 {{- $_ := set $conf $key $value }}
 {{- end }}
+{{- if and .Values.ui.enabled (not .Values.secureSecret) }}
+{{- $_ := set $conf "gust.http.hostnames" (include "gust.uiNames" . | fromJsonArray) }}
+{{- end }}
 {{- toYaml $conf }}
+{{- end }}
+
+{{/* The names under which browsers reach a UI without a login, as JSON: those in config, its Service's and its Ingress's. */}}
+{{- define "gust.uiNames" -}}
+{{- $names := get .Values.config "gust.http.hostnames" | default list }}
+{{- if kindIs "string" $names }}
+{{- $names = list $names }}
+{{- end }}
+{{- $name := printf "%s-ui" .Release.Name }}
+{{- $names = append $names $name }}
+{{- range list .Release.Namespace "svc" .Values.clusterDomain }}
+{{- $name = printf "%s.%s" $name . }}
+{{- $names = append $names $name }}
+{{- end }}
+{{- if (.Values.ui.ingress).enabled }}
+{{- $names = append $names .Values.ui.ingress.host }}
+{{- end }}
+{{- toJson $names }}
 {{- end }}
 
 {{/* The part of it that concerns a daemon, whose pods restart when that changes. ZooKeeper may have no standby, so it restarts as rarely as possible. */}}
 {{- define "gust.confOf" -}}
 {{- $daemon := index . 1 }}
 {{- range $key, $value := include "gust.conf" (index . 0) | fromYaml }}
-{{- if or (ne $daemon "zookeeper") (regexMatch `zookeeper|^gust\.(metrics|tls)\.` $key) }}
+{{- if or (ne $daemon "zookeeper") (regexMatch `zookeeper|^gust\.(metrics|tls|trusted)\.` $key) }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}
 {{- end }}

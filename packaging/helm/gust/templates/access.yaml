@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The optional objects that decide who reaches the cluster.
+# The objects that decide who reaches the cluster.
 {{- $ingress := dig "ingress" dict .Values.ui }}
 {{- $uiPort := include "gust.uiPort" . | int }}
 {{- if $ingress.enabled }}
@@ -76,6 +76,7 @@ spec:
     - from:
         - podSelector: {matchLabels: {app.kubernetes.io/instance: {{ .Release.Name | quote }}}}
     - ports:
+        {{- /* The kubelet's probes use this port too. */}}
         - {port: metrics}
         {{- /* The UI can change a topology's configuration. */}}
         {{- if or .Values.secureSecret $ingress.enabled }}
