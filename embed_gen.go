@@ -89,6 +89,7 @@ import "embed"
 //go:embed internal/netio/lowlatency/*[^t].go
 //go:embed internal/netio/moved/*[^t].go
 //go:embed internal/netio/tlsconn/*[^t].go
+//go:embed internal/netio/trust/*[^t].go
 //go:embed internal/security/thriftauth/*[^t].go internal/security/thriftauth/client.go internal/security/thriftauth/port.go
 //go:embed internal/security/workerauth/*[^t].go
 //go:embed internal/state/embedded/*[^t].go

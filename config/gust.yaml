@@ -8,6 +8,14 @@ keys:
     checks: [{is: IsStringOrStringList}]
     default: []
     doc: Storm keys that request a protection without which the daemons should run, usually because gust lacks it. Each is logged as a warning. See docs/start/migrate-from-storm.md.
+  - key: gust.trusted.networks
+    checks: [{is: IsStringOrStringList}]
+    default: []
+    doc: Addresses and CIDR ranges whose hosts may use the ports that have no login. The daemon's own machine always may. A topology cannot set it. See docs/operate/security.md.
+  - key: gust.http.hostnames
+    checks: [{is: IsStringOrStringList}]
+    default: []
+    doc: Further host names under which browsers may use an HTTP port that has no login, such as the name of a proxy. See docs/operate/security.md.
   - key: gust.worker.twin.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false

@@ -125,6 +125,8 @@ const (
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
 	// GustGatewayStreamsTls: Whether the gateway encrypts the connections to its port for named streams. Clients find the hash of its certificate in the cluster state, and need no setting.
 	GustGatewayStreamsTls = "gust.gateway.streams.tls"
+	// GustHttpHostnames: Further host names under which browsers may use an HTTP port that has no login, such as the name of a proxy. See docs/operate/security.md.
+	GustHttpHostnames = "gust.http.hostnames"
 	// GustKafkaPosition: Set it to false, for a topology or a spout, to leave the offsets and the first-poll strategy of Storm's Kafka spout as they are on Storm. See docs/develop/kafka-spout.md.
 	GustKafkaPosition = "gust.kafka.position"
 	// GustKafkaPositionContinued: Nimbus lists in a topology's conf the first-poll strategies with which each Kafka spout continues from its committed offsets. Do not set it.
@@ -315,6 +317,8 @@ const (
 	GustTopologyUpdate = "gust.topology.update"
 	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. A dataflow sets it to dataflow, which cannot be changed. See docs/develop/worker-engines.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
+	// GustTrustedNetworks: Addresses and CIDR ranges whose hosts may use the ports that have no login. The daemon's own machine always may. A topology cannot set it. See docs/operate/security.md.
+	GustTrustedNetworks = "gust.trusted.networks"
 	// GustUiJsonp: Whether Storm's REST routes honour the callback parameter (JSONP). Any web page that a user opens can then read whatever that user may read. See docs/reference/rest.md.
 	GustUiJsonp = "gust.ui.jsonp"
 	// GustUiLagStores: The key stores and trust stores on this machine that lag monitoring may open when a Kafka spout names them. Every topology may use them. See docs/reference/rest.md.
@@ -1501,6 +1505,8 @@ var keyTable = [...]keySpec{
 	{key: BlobstoreHdfsKeytab, field: "BLOBSTORE_HDFS_KEYTAB", class: classConfig, def: "", deprecated: true, only: 2, checks: []check{{is: "IsString"}}},
 	{key: NimbusSupervisorTimeoutSecs, field: "NIMBUS_SUPERVISOR_TIMEOUT_SECS", class: classDaemon, def: "60", only: 2, checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustUnenforcedKeys, field: "GUST_UNENFORCED_KEYS", class: classGust, def: "[]", checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustTrustedNetworks, field: "GUST_TRUSTED_NETWORKS", class: classGust, def: "[]", checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustHttpHostnames, field: "GUST_HTTP_HOSTNAMES", class: classGust, def: "[]", checks: []check{{is: "IsStringOrStringList"}}},
 	{key: GustWorkerTwinEnabled, field: "GUST_WORKER_TWIN_ENABLED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustWorkerCgroupCpuCap, field: "GUST_WORKER_CGROUP_CPU_CAP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustRebalanceReplayEarly, field: "GUST_REBALANCE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
@@ -1664,38 +1670,38 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	335, 332, 333, 331, 334, 330, 329, 226, 225, 517, 516, 224, 453, 423, 312, 313, 314, 425, 368, 481,
 	438, 439, 411, 422, 416, 414, 413, 415, 421, 412, 418, 417, 419, 420, 147, 195, 194, 193, 190, 191,
-	424, 146, 189, 192, 309, 552, 551, 553, 554, 626, 625, 624, 555, 598, 600, 596, 599, 597, 595, 563,
-	621, 562, 564, 602, 615, 567, 565, 566, 601, 568, 572, 571, 569, 570, 608, 609, 607, 550, 574, 577,
-	589, 586, 573, 588, 584, 575, 585, 576, 587, 583, 638, 636, 637, 639, 633, 640, 635, 634, 543, 544,
-	545, 546, 631, 632, 522, 620, 560, 623, 561, 559, 622, 644, 647, 651, 642, 670, 641, 650, 653, 660,
-	661, 663, 664, 643, 666, 654, 669, 667, 657, 645, 646, 652, 648, 649, 668, 655, 656, 662, 659, 658,
-	665, 533, 547, 557, 558, 594, 556, 591, 590, 593, 592, 612, 614, 611, 613, 619, 627, 630, 629, 617,
-	604, 605, 606, 610, 603, 618, 616, 523, 628, 548, 549, 519, 534, 531, 529, 530, 526, 528, 527, 524,
-	525, 532, 535, 541, 542, 521, 536, 538, 539, 537, 540, 520, 581, 578, 582, 580, 579, 454, 452, 675,
-	390, 389, 391, 373, 375, 374, 367, 392, 393, 388, 382, 380, 379, 381, 387, 378, 384, 383, 385, 386,
-	377, 376, 372, 460, 287, 288, 358, 357, 352, 284, 435, 436, 344, 347, 465, 283, 355, 343, 286, 337,
-	339, 338, 440, 350, 233, 293, 354, 348, 154, 346, 153, 294, 231, 437, 518, 285, 349, 345, 176, 156,
-	152, 155, 160, 169, 168, 167, 166, 171, 170, 173, 158, 162, 161, 163, 165, 164, 172, 159, 151, 356,
-	360, 351, 232, 359, 316, 143, 487, 410, 142, 488, 409, 141, 140, 489, 144, 464, 463, 462, 461, 455,
-	459, 457, 458, 456, 336, 328, 490, 289, 291, 290, 227, 491, 315, 468, 492, 493, 494, 467, 450, 449,
-	234, 307, 495, 216, 217, 218, 325, 324, 323, 320, 318, 319, 322, 280, 120, 282, 145, 196, 229, 228,
-	340, 342, 341, 107, 300, 230, 252, 676, 326, 254, 256, 257, 255, 263, 321, 277, 262, 261, 259, 258,
-	266, 274, 273, 272, 271, 264, 276, 270, 269, 265, 275, 268, 267, 260, 253, 213, 471, 515, 470, 473,
-	476, 472, 474, 475, 239, 149, 150, 148, 477, 478, 496, 497, 482, 486, 483, 498, 485, 484, 281, 466,
-	469, 327, 499, 500, 501, 502, 503, 504, 505, 157, 174, 197, 451, 223, 292, 102, 671, 672, 506, 301,
-	507, 238, 237, 508, 302, 205, 203, 304, 305, 306, 235, 202, 303, 207, 212, 209, 208, 211, 210, 204,
-	236, 206, 353, 428, 433, 432, 441, 244, 443, 444, 429, 430, 431, 243, 445, 434, 247, 251, 278, 426,
-	427, 509, 510, 188, 249, 245, 250, 248, 177, 187, 186, 183, 182, 185, 184, 179, 178, 181, 180, 246,
-	299, 279, 295, 201, 442, 198, 296, 298, 297, 7, 310, 311, 25, 46, 24, 23, 111, 89, 99, 514,
-	133, 135, 136, 134, 132, 100, 5, 128, 129, 130, 131, 127, 84, 87, 85, 86, 80, 81, 82, 83,
-	71, 77, 78, 22, 19, 21, 20, 13, 1, 12, 31, 29, 79, 103, 48, 49, 51, 50, 98, 90,
-	92, 91, 72, 73, 9, 121, 54, 55, 53, 2, 3, 115, 114, 104, 139, 63, 62, 52, 28, 58,
-	27, 26, 222, 138, 15, 16, 108, 116, 97, 96, 47, 40, 43, 38, 42, 41, 37, 11, 10, 44,
-	36, 45, 59, 112, 56, 64, 137, 123, 124, 125, 126, 122, 39, 34, 57, 32, 33, 65, 67, 68,
-	66, 109, 110, 113, 18, 4, 95, 220, 88, 94, 93, 105, 106, 214, 219, 215, 221, 0, 673, 69,
-	70, 8, 30, 14, 74, 75, 76, 35, 60, 175, 511, 101, 200, 17, 119, 117, 118, 512, 370, 394,
-	364, 365, 366, 395, 396, 397, 361, 480, 408, 402, 400, 399, 401, 407, 398, 404, 403, 405, 406, 371,
-	362, 369, 363, 513, 317, 241, 240, 242, 308, 6, 199, 61, 446, 448, 447, 674,
+	424, 146, 189, 192, 309, 554, 553, 555, 556, 628, 627, 626, 557, 600, 602, 598, 601, 599, 597, 565,
+	623, 564, 566, 604, 617, 569, 567, 568, 603, 570, 574, 573, 571, 572, 521, 610, 611, 609, 552, 576,
+	579, 591, 588, 575, 590, 586, 577, 587, 578, 589, 585, 640, 638, 639, 641, 635, 642, 637, 636, 545,
+	546, 547, 548, 633, 634, 524, 622, 562, 625, 563, 561, 624, 646, 649, 653, 644, 672, 643, 652, 655,
+	662, 663, 665, 666, 645, 668, 656, 671, 669, 659, 647, 648, 654, 650, 651, 670, 657, 658, 664, 661,
+	660, 667, 535, 549, 559, 560, 596, 558, 593, 592, 595, 594, 614, 616, 613, 615, 621, 629, 632, 631,
+	619, 606, 607, 608, 612, 605, 620, 618, 525, 630, 520, 550, 551, 519, 536, 533, 531, 532, 528, 530,
+	529, 526, 527, 534, 537, 543, 544, 523, 538, 540, 541, 539, 542, 522, 583, 580, 584, 582, 581, 454,
+	452, 677, 390, 389, 391, 373, 375, 374, 367, 392, 393, 388, 382, 380, 379, 381, 387, 378, 384, 383,
+	385, 386, 377, 376, 372, 460, 287, 288, 358, 357, 352, 284, 435, 436, 344, 347, 465, 283, 355, 343,
+	286, 337, 339, 338, 440, 350, 233, 293, 354, 348, 154, 346, 153, 294, 231, 437, 518, 285, 349, 345,
+	176, 156, 152, 155, 160, 169, 168, 167, 166, 171, 170, 173, 158, 162, 161, 163, 165, 164, 172, 159,
+	151, 356, 360, 351, 232, 359, 316, 143, 487, 410, 142, 488, 409, 141, 140, 489, 144, 464, 463, 462,
+	461, 455, 459, 457, 458, 456, 336, 328, 490, 289, 291, 290, 227, 491, 315, 468, 492, 493, 494, 467,
+	450, 449, 234, 307, 495, 216, 217, 218, 325, 324, 323, 320, 318, 319, 322, 280, 120, 282, 145, 196,
+	229, 228, 340, 342, 341, 107, 300, 230, 252, 678, 326, 254, 256, 257, 255, 263, 321, 277, 262, 261,
+	259, 258, 266, 274, 273, 272, 271, 264, 276, 270, 269, 265, 275, 268, 267, 260, 253, 213, 471, 515,
+	470, 473, 476, 472, 474, 475, 239, 149, 150, 148, 477, 478, 496, 497, 482, 486, 483, 498, 485, 484,
+	281, 466, 469, 327, 499, 500, 501, 502, 503, 504, 505, 157, 174, 197, 451, 223, 292, 102, 673, 674,
+	506, 301, 507, 238, 237, 508, 302, 205, 203, 304, 305, 306, 235, 202, 303, 207, 212, 209, 208, 211,
+	210, 204, 236, 206, 353, 428, 433, 432, 441, 244, 443, 444, 429, 430, 431, 243, 445, 434, 247, 251,
+	278, 426, 427, 509, 510, 188, 249, 245, 250, 248, 177, 187, 186, 183, 182, 185, 184, 179, 178, 181,
+	180, 246, 299, 279, 295, 201, 442, 198, 296, 298, 297, 7, 310, 311, 25, 46, 24, 23, 111, 89,
+	99, 514, 133, 135, 136, 134, 132, 100, 5, 128, 129, 130, 131, 127, 84, 87, 85, 86, 80, 81,
+	82, 83, 71, 77, 78, 22, 19, 21, 20, 13, 1, 12, 31, 29, 79, 103, 48, 49, 51, 50,
+	98, 90, 92, 91, 72, 73, 9, 121, 54, 55, 53, 2, 3, 115, 114, 104, 139, 63, 62, 52,
+	28, 58, 27, 26, 222, 138, 15, 16, 108, 116, 97, 96, 47, 40, 43, 38, 42, 41, 37, 11,
+	10, 44, 36, 45, 59, 112, 56, 64, 137, 123, 124, 125, 126, 122, 39, 34, 57, 32, 33, 65,
+	67, 68, 66, 109, 110, 113, 18, 4, 95, 220, 88, 94, 93, 105, 106, 214, 219, 215, 221, 0,
+	675, 69, 70, 8, 30, 14, 74, 75, 76, 35, 60, 175, 511, 101, 200, 17, 119, 117, 118, 512,
+	370, 394, 364, 365, 366, 395, 396, 397, 361, 480, 408, 402, 400, 399, 401, 407, 398, 404, 403, 405,
+	406, 371, 362, 369, 363, 513, 317, 241, 240, 242, 308, 6, 199, 61, 446, 448, 447, 676,
 }
 
 // idleGroups are the keys that have no effect in gust.

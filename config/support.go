@@ -57,7 +57,7 @@ type setting struct{ key, value string }
 func CheckDaemon(conf Conf, daemons Daemon) (warnings []string, err error) {
 	invalid := validateAll(conf, func(s *keySpec) bool { return checkedAtStart(conf, s) })
 	warnings, unsupported := applyRules(conf, daemons)
-	return warnings, errors.Join(invalid, unsupported)
+	return warnings, errors.Join(invalid, unsupported, checkTrustedNetworks(conf))
 }
 
 // checkedAtStart leaves out the checks for which Storm loads a plug-in's class. The rules decide those, so that a class stops only

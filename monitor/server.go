@@ -35,6 +35,9 @@ const (
 	readTime = 5 * time.Second
 	// maxAnswers is how many answers are in memory at once, for those who read slowly.
 	maxAnswers = 4
+
+	livePath  = "/health/live"
+	readyPath = "/health/ready"
 )
 
 // Config is what a conf says about a process's metrics.
@@ -52,9 +55,10 @@ type Config struct {
 // ConfigFrom reads a conf; portKey is one of gust.metrics.*.port.
 func ConfigFrom(conf config.Conf, portKey string) Config {
 	cfg := Config{
-		HTTP: httpd.OnPort(portKey, int(conf.Int(portKey, -1))),
+		HTTP: httpd.ForMetrics(conf, portKey),
 		site: conf.String(config.GustSiteName, ""), bearerFile: conf.String(config.GustMetricsBearerFile, ""),
 	}
+	cfg.HTTP.OpenPaths = []string{livePath, readyPath}
 	switch authorizer, err := httpd.ReadAuthorizer(conf, nil); {
 	case conf.Bool(config.GustMetricsOpen, false):
 	case conf.String(config.UiFilter, "") != "":
@@ -138,8 +142,8 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		httpd.Fail(w, http.StatusMethodNotAllowed, "this port is read-only")
 	case path == "/metrics":
 		s.metrics(w, r)
-	case path == "/health/live" || path == "/health/ready":
-		s.reportHealth(w, r, path == "/health/ready")
+	case path == livePath || path == readyPath:
+		s.reportHealth(w, r, path == readyPath)
 	default:
 		httpd.Fail(w, http.StatusNotFound, "this port has /metrics, /health/live and /health/ready")
 	}

@@ -7,6 +7,7 @@ package nimbus
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"strconv"
 
 	"github.com/gust-stream/gust/config"
@@ -68,6 +69,14 @@ func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
 		QueueLen:    p.plain.QueueLen,
 	}
 	return p, thriftauth.Serve(conf, thriftauth.NimbusTLS, p.tokens.OrNil(), p.tls)
+}
+
+// refused returns the addresses that either port has refused in the last minute.
+func (n *Nimbus) refused() []netip.Addr {
+	if n.tls == nil {
+		return n.server.Refused()
+	}
+	return append(n.server.Refused(), n.tls.Refused()...)
 }
 
 // tlsOnly reports whether the non-TLS port stays closed.

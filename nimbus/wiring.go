@@ -167,6 +167,7 @@ func (n *Nimbus) connectParts() {
 	}
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
+		Refused:   n.refused,
 		StepAside: n.election.StepAside,
 		Model:     n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
 		Drains: n.drain, Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now, Self: self,

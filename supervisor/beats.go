@@ -106,15 +106,16 @@ func (s *Supervisor) reportShortage(ctx context.Context) {
 	}
 }
 
-// reportHindrances reports to Nimbus if workers are short of processors, or have to go on with an old version of a blob.
+// reportHindrances reports to Nimbus if workers are short of processors, if they have to go on with an old version of a blob, and
+// whom the port has refused.
 func (s *Supervisor) reportHindrances(ctx context.Context) {
-	report := monitor.Hindrances{Supervisor: s.id, Secret: s.secret, ShortOfCPU: s.board.usage.shortOfCPU()}
+	report := monitor.Hindrances{Supervisor: s.id, Secret: s.secret, ShortOfCPU: s.board.usage.shortOfCPU(), Refused: s.server.Refused()}
 	failed := s.blobs.FailedUpdates()
 	for _, f := range failed[:min(len(failed), monitor.MaxOutdatedBlobs)] {
 		why := rootcause.Abridged(f.Err.Error(), monitor.LongestWhy)
 		report.Blobs = append(report.Blobs, monitor.OutdatedBlob{Topology: f.TopologyID, Key: f.Key, Why: why})
 	}
-	if len(report.ShortOfCPU)+len(report.Blobs) > 0 {
+	if len(report.ShortOfCPU)+len(report.Blobs)+len(report.Refused) > 0 {
 		// Storm's Nimbus and those up to 0.6.0 do not know the call, and any other fault shows in the next report.
 		_ = s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return report.Report(ctx, c.NimbusClient) })
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/tap"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -61,6 +62,8 @@ type Setup struct {
 	Host string
 	// Bind is the address to listen on, "" if none was named.
 	Bind string
+	// Trusted has the other hosts that may connect if the topology's workers have no login. It is the supervisor's, not the topology's.
+	Trusted trust.Networks
 	// Conf is the topology's conf over the supervisor's.
 	Conf config.Conf
 	// KillGrace is how long this worker's supervisor lets it take to end, or 0 if that is not known. Conf usually has Nimbus's value.

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/internal/netio/inquiry"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
@@ -198,10 +199,9 @@ func (n *node) Connected() <-chan struct{} { return n.peers.connected }
 
 // Run runs the executors until ctx ends, and the links as long as they do.
 func (n *node) Run(ctx context.Context) error {
-	var config net.ListenConfig
-	listener, err := config.Listen(ctx, "tcp", n.setup.ListenAddr())
+	listener, err := n.setup.Listen(ctx)
 	if err != nil {
-		return fmt.Errorf("listen for other workers: %w", err)
+		return err
 	}
 	ctx, end := context.WithCancel(ctx)
 	defer end()
@@ -226,15 +226,24 @@ func (n *node) Run(ctx context.Context) error {
 	return err
 }
 
-// ListenAddr returns the address at which the engine must listen for other workers.
-func (s *Setup) ListenAddr() string { return listenAddr(s.Bind, s.Host, s.Port) }
+// Listen opens the port for other workers.
+func (s *Setup) Listen(ctx context.Context) (net.Listener, error) {
+	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", listenAddr(s.Bind, s.Host, s.Port))
+	if err != nil {
+		return nil, fmt.Errorf("listen for other workers: %w", err)
+	}
+	if config.WorkersLogIn(s.Conf) {
+		return ln, nil
+	}
+	return trust.NewGate(s.Trusted, s.Log).Guard(ln), nil
+}
 
 // listenAddr is where a worker listens: at its supervisor's address. If that is every one, a host that is known by a loopback name only keeps to it.
 func listenAddr(bind, host string, port int) string {
 	if bind != "" && !net.ParseIP(bind).IsUnspecified() {
 		return net.JoinHostPort(bind, strconv.Itoa(port))
 	}
-	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if !trust.IsLoopback(host) {
 		host = ""
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port))

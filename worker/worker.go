@@ -177,7 +177,7 @@ func (w *Worker) makeEngine(assignment *storm.Assignment, creds *storm.Credentia
 		Conf: conf, Topology: w.plan.system, Tasks: w.plan.tasks, Executors: own.executors, Moved: func() { transfer.Wake(w.moved) },
 		Resources: w.layout.TopologyResources(w.args.TopologyID), Pids: w.layout.WorkerPids(w.args.WorkerID), LocalDir: w.layout.Local,
 		Report: w.reporter.report, Log: w.logs.logger(), ComponentLog: componentLog, Events: w.logs.event, Metrics: w.logs.metric,
-		Taps: &w.taps,
+		Taps: &w.taps, Trusted: config.TrustedNetworks(w.local.Conf),
 	}
 	if creds != nil {
 		w.credentials = creds.Creds

@@ -7,10 +7,13 @@ package gustcluster
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/netio/trust"
 )
 
 // LocalDir returns a daemon's storm.local.dir.
@@ -107,6 +110,9 @@ func (s *Site) lines(daemon string) []string {
 		lines = append(lines, "supervisor.slots.ports: "+strings.ReplaceAll(fmt.Sprint(s.SlotPorts(daemon)), " ", ", "),
 			fmt.Sprint("supervisor.thrift.port: ", s.SupervisorPort(daemon)))
 	}
+	if s.hasOtherHosts() {
+		lines = append(lines, TrustsTestNetworks)
+	}
 	if s.underTest { // without the fast path, a Java bolt polls a thousand times after each tuple before it sleeps
 		lines = append(lines, "topology.bolt.wait.progressive.level2.count: 1")
 	}
@@ -119,4 +125,13 @@ func (s *Site) lines(daemon string) []string {
 		lines = append(lines, fmt.Sprint("gust.state.peers.port: ", s.PeersPort(daemon)), "supervisor.worker.shutdown.sleep.secs: 1")
 	}
 	return lines
+}
+
+// TrustsTestNetworks lets in the machines of tests and benchmarks, which are network namespaces.
+const TrustsTestNetworks = "gust.trusted.networks: [10.0.0.0/8, 198.51.100.0/24]"
+
+// hasOtherHosts reports whether the site has a host that is not on loopback. A site that has none runs with the default, as a user's does.
+func (s *Site) hasOtherHosts() bool {
+	hosts := slices.Concat(s.seeds(), s.zooKeeperHosts(), slices.Collect(maps.Values(s.Supervisors)))
+	return slices.ContainsFunc(hosts, func(host string) bool { return !trust.IsLoopback(host) })
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/federation/internal/mirror"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 )
@@ -50,6 +51,8 @@ type Config struct {
 	Span multisite.Record
 	// Bind is the address on which the ports listen. The empty string means all addresses.
 	Bind string
+	// Trusted has the other hosts that may use the ports if the topology's workers have no login.
+	Trusted trust.Networks
 	// Dir holds the channels' buffers, and the caller must keep other processes out of it. The directories of earlier versions lie beside
 	// it, named by their topology ids. Buffer is the size in bytes of the undelivered tuples above which a channel's buffer is full, which
 	// causes back-pressure or shedding (fill.go).
@@ -252,6 +255,9 @@ func (b *Border) open(ctx context.Context) error {
 		ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(b.cfg.Bind, strconv.Itoa(number)))
 		if err != nil {
 			return fmt.Errorf("open the port for site %s: %w", site, err)
+		}
+		if b.secureServer == nil {
+			ln = trust.NewGate(b.cfg.Trusted, b.log).Guard(ln)
 		}
 		b.noteListener(ln)
 		b.goroutines.Go(func() {

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/format/edgeproto"
 	"github.com/gust-stream/gust/internal/netio/accept"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 )
 
@@ -44,6 +45,8 @@ type Config struct {
 	Span multisite.Record
 	// Bind is the address on which the ports for workers listen.
 	Bind string
+	// Trusted has the other hosts that may use the ports if the dataflow's workers have no login.
+	Trusted trust.Networks
 	// Open opens a stream to the Carrier of another site.
 	Open func(ctx context.Context, site string, r edgeproto.Request) (net.Conn, error)
 	// Guard returns the protection of the connections with this site's workers.
@@ -104,6 +107,9 @@ func (c *Carrier) Run(ctx context.Context) error {
 		ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(c.cfg.Bind, strconv.Itoa(port)))
 		if err != nil {
 			return fmt.Errorf("open a port for the workers of a dataflow: %w", err)
+		}
+		if server == nil {
+			ln = trust.NewGate(c.cfg.Trusted, c.log).Guard(ln)
 		}
 		serving.Go(func() {
 			accept.Serve(ctx, ln, maxUnknown, func(conn net.Conn, known func()) { c.serveWorker(ctx, conn, server, known) })

@@ -201,7 +201,7 @@ func holdsBuffers(e os.DirEntry) bool { return e.IsDir() && e.Name() != mirror.L
 
 func (g *Gateway) newBorder(s multisite.Record) *border.Border {
 	return border.New(border.Config{
-		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind, Dir: filepath.Join(g.cfg.Dir, s.ID), Buffer: g.cfg.Buffer,
+		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind, Trusted: g.cfg.Trusted, Dir: filepath.Join(g.cfg.Dir, s.ID), Buffer: g.cfg.Buffer,
 		Adopts: g.term != nil, Mirrors: g.mirrors, Ledger: g.siteStore.DeliveryLedger(s.ID),
 		Open: func(ctx context.Context, site string, hello border.Hello) (conn net.Conn, from uint64, err error) {
 			conn, err = g.mesh.Open(ctx, site, tuplesKind, hello, &from)

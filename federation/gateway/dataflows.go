@@ -57,7 +57,7 @@ func (g *Gateway) syncCarriers(ctx context.Context, records []multisite.Record, 
 
 func (g *Gateway) newCarrier(s multisite.Record) *edges.Carrier {
 	return edges.New(edges.Config{
-		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind,
+		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind, Trusted: g.cfg.Trusted,
 		Open: func(ctx context.Context, site string, r edgeproto.Request) (net.Conn, error) {
 			if err := g.checkGrant(s.Home); err != nil {
 				return nil, err

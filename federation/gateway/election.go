@@ -192,14 +192,14 @@ func (c *candidate) open(ctx context.Context) (_ net.Listener, err error) {
 	}
 	c.self = sitestore.GatewayID{Host: c.cfg.Election.Host, Disk: c.disk.ID}
 	// A standby should fail now, and not at the fail-over, if it cannot open the port for peers.
-	trial, err := c.cfg.listen(ctx, config.GustFederationPort, c.cfg.Port)
+	trial, err := listen(ctx, config.GustFederationPort, c.cfg.PeerBind, c.cfg.Port)
 	if err != nil {
 		return nil, err
 	}
 	if err := trial.Close(); err != nil {
 		return nil, err
 	}
-	ln, err := c.cfg.listen(ctx, config.GustGatewayStandbyPort, c.cfg.Election.Port)
+	ln, err := listen(ctx, config.GustGatewayStandbyPort, c.cfg.Bind, c.cfg.Election.Port)
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/disk/dirlock"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/security/certfiles"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -54,9 +55,13 @@ type Config struct {
 	Labelled []string
 	// Hostname is this machine's name, which only identifies it in messages and claims.
 	Hostname string
-	// Bind is the address on which all ports listen, or "" for every interface. Port is the port for other sites.
+	// Bind is the address on which the ports for this site listen, or "" for every interface.
 	Bind string
-	Port int
+	// PeerBind and Port are where the gateway listens for other sites.
+	PeerBind string
+	Port     int
+	// Trusted has the other hosts that may use the ports for workers without a login.
+	Trusted trust.Networks
 	// Dir holds the outbound tuple buffers, each of which is limited to Buffer bytes.
 	Dir    string
 	Buffer int64
@@ -103,6 +108,8 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		Balance:      contracts,
 		Site:         site,
 		Bind:         bind,
+		PeerBind:     bind,
+		Trusted:      config.TrustedNetworks(conf),
 		Port:         int(conf.Int(config.GustFederationPort, 0)),
 		Dir:          filepath.Join(config.LocalDir(conf, stormHome), "gateway"),
 		Buffer:       conf.Int(config.GustGatewayBufferMb, 0) << 20,
@@ -278,8 +285,8 @@ func (g *Gateway) serveOrStandBy(ctx context.Context) error {
 }
 
 // listen opens the port that a conf key names.
-func (cfg Config) listen(ctx context.Context, key string, port int) (net.Listener, error) {
-	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(cfg.Bind, strconv.Itoa(port)))
+func listen(ctx context.Context, key, host string, port int) (net.Listener, error) {
+	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		return nil, fmt.Errorf("gateway: open %s: %w", key, err)
 	}
@@ -291,7 +298,7 @@ func (g *Gateway) serve(ctx context.Context) error {
 	if err := g.readPeers(ctx); err != nil {
 		return err
 	}
-	ln, err := g.cfg.listen(ctx, config.GustFederationPort, g.cfg.Port)
+	ln, err := listen(ctx, config.GustFederationPort, g.cfg.PeerBind, g.cfg.Port)
 	if err != nil {
 		return err
 	}

@@ -306,10 +306,13 @@ func (cfg Config) ownHosts() []string {
 	if len(cfg.Election.Hosts) > 0 {
 		return cfg.Election.Hosts
 	}
-	if bound := net.ParseIP(cfg.Bind); bound != nil && !bound.IsUnspecified() {
-		return []string{cfg.Bind}
+	if bound := net.ParseIP(cfg.PeerBind); bound != nil && !bound.IsUnspecified() {
+		return []string{cfg.PeerBind}
 	}
-	host, _ := os.Hostname() // An operator can give the address instead.
+	host, _ := os.Hostname()      // An operator can give the address instead.
+	if cfg.PeerBind != cfg.Bind { // The site keeps to loopback, and other sites do not reach it by that name.
+		return []string{host}
+	}
 	return []string{cmp.Or(cfg.Streams.Host, host)}
 }
 

@@ -40,6 +40,9 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", strings.Join(allowed, ", "))
 		httpd.Fail(w, http.StatusMethodNotAllowed, "use GET, or POST /drpc/FUNCTION with the arguments as the body")
 		return
+	case httpd.MayBeCrossSite(r):
+		httpd.Fail(w, http.StatusForbidden, "a page of another site may have sent this request; call the function from a script, such as curl")
+		return
 	case !s.permitHTTP(w, r, parts[0]):
 		return
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/security/audit"
 	"github.com/gust-stream/gust/internal/security/authz/javaplugin"
 )
@@ -34,6 +35,11 @@ type Config struct {
 	MaxConns int
 	// Login is nil where nobody is asked who he is.
 	Login *Login
+	// Trusted has the other hosts that are served without a login. Names are those that browsers may use, beside this machine's own.
+	Trusted trust.Networks
+	Names   []string
+	// OpenPaths are served to every host, under every name.
+	OpenPaths []string
 	// Load, where set, is told of requests and connections.
 	Load *Load
 	// Plugins lists the Java classes that the login needs. The daemon adds its authorizer, and runs them around its server.
@@ -47,9 +53,12 @@ type Config struct {
 // Load is what a server has had to do.
 type Load struct{ Requests, Connections atomic.Int64 }
 
-// OnPort is plain HTTP without a login, on a port that a conf key names.
-func OnPort(key string, port int) Config {
-	return Config{Port: port, HeaderBytes: 4096, Timeout: DefaultTimeout, keys: keys{port: key}}
+// ForMetrics is plain HTTP on the port that a conf key names. It serves every host, because metrics have their own keys for that.
+func ForMetrics(conf config.Conf, key string) Config {
+	return Config{
+		Port: int(conf.Int(key, -1)), HeaderBytes: 4096, Timeout: DefaultTimeout, keys: keys{port: key},
+		Trusted: trust.Everyone(), Names: append(listedNames(conf), conf.Strings(config.GustMetricsHost)...),
+	}
 }
 
 // keys are the names of one daemon's settings.
@@ -95,6 +104,7 @@ func read(conf config.Conf, k keys) (cfg Config, err error) {
 	cfg = Config{
 		Port: int(conf.Int(k.port, 0)), TLSPort: int(conf.Int(k.tlsPort, 0)), keys: k, Plugins: javaplugin.New(conf),
 		HeaderBytes: int(conf.Int(config.UiHeaderBufferBytes, 4096)), Timeout: DefaultTimeout,
+		Trusted: config.TrustedNetworks(conf), Names: listedNames(conf),
 	}
 	if cfg.TLSPort > 0 {
 		if cfg.TLS, err = readTLS(conf, k); err != nil {
@@ -117,18 +127,18 @@ func readTLS(conf config.Conf, k keys) (*tls.Config, error) {
 	if key.Path == "" {
 		return nil, fmt.Errorf("it needs %s", k.store)
 	}
-	var trust keystore.File
+	var authority keystore.File
 	need := conf.Bool(k.need, false)
 	if need || conf.Bool(k.want, false) {
-		if trust = (keystore.File{Path: conf.String(k.trust, ""), Password: conf.String(k.opener, "")}); trust.Path == "" {
+		if authority = (keystore.File{Path: conf.String(k.trust, ""), Password: conf.String(k.opener, "")}); authority.Path == "" {
 			return nil, fmt.Errorf("certificates of clients need %s", k.trust)
 		}
 	}
-	settings, err := keystore.Server(key, trust)
+	settings, err := keystore.Server(key, authority)
 	if err != nil && conf.String(k.keyPassword, key.Password) != key.Password {
 		return nil, fmt.Errorf("%w (%s has to be the password of the store)", err, k.keyPassword)
 	}
-	if err != nil || need || trust.Path == "" {
+	if err != nil || need || authority.Path == "" {
 		return settings, err
 	}
 	strict := settings.GetConfigForClient

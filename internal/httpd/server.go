@@ -13,9 +13,7 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -86,7 +84,7 @@ func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, f
 		ends: map[net.Conn]context.CancelFunc{}, waiting: map[net.Conn]bool{},
 	}
 	server := &http.Server{
-		Handler: c.audited(l.named(handler)), ConnContext: open.begin, ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
+		Handler: c.audited(c.admit(l, handler, log)), ConnContext: open.begin, ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
 		ReadTimeout: c.Timeout, WriteTimeout: 2 * c.Timeout, IdleTimeout: idleTimeout,
 		BaseContext: func(net.Listener) context.Context { return serving },
 	}
@@ -113,26 +111,6 @@ func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, f
 		return ctx.Err()
 	}
 	return fmt.Errorf("serve %s: %w", l.URL(), err)
-}
-
-// named refuses a Host header that cannot mean a server on loopback. Else any web page could use one, by having its own name lead there.
-// With TLS the browser checks the name.
-func (l Listeners) named(next http.Handler) http.HandlerFunc {
-	loopback := false
-	if l.Plain != nil {
-		addr, ok := l.Plain.Addr().(*net.TCPAddr)
-		loopback = ok && addr.IP.IsLoopback()
-	}
-	return func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("X-Content-Type-Options", "nosniff")
-		if loopback && r.TLS == nil {
-			if name := (&url.URL{Host: r.Host}).Hostname(); name != "" && !strings.EqualFold(name, "localhost") && net.ParseIP(name) == nil {
-				Fail(w, http.StatusForbidden, fmt.Sprintf("a server on loopback goes by localhost or its address, not by %q", r.Host))
-				return
-			}
-		}
-		next.ServeHTTP(w, r)
-	}
 }
 
 // Fail answers with an error in Storm's form: {"error": "403 Forbidden", "errorMessage": message}.

@@ -35,6 +35,8 @@ type Site struct {
 	Largest map[string]Task
 	// Duplicates lists the daemons that have refused to run under the identity of another.
 	Duplicates []Duplicate
+	// Refusals lists the machines that gust.trusted.networks keeps out.
+	Refusals []Refusal
 	// Sick lists the faults of supervisors that are alive, the most urgent first.
 	Sick      []Sick
 	SiteWaits []SiteWait

@@ -56,6 +56,7 @@ func (w *Watch) Poll(site *Site) []monitor.Problem {
 	l.site()
 	l.blobs()
 	l.duplicates()
+	l.refusals()
 	l.lowSpace()
 	l.certificates()
 	l.drains()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
+	"github.com/gust-stream/gust/internal/netio/trust"
 )
 
 // WorkerIDVariable is the environment variable that identifies a worker's descendants, even if they change their
@@ -58,6 +59,9 @@ func (c Command) Build() (*Invocation, error) {
 	}
 	args = append(args, archive...)
 	args = append(args, options...)
+	if len(c.launcherArgs(release)) > 0 {
+		args = append(args, c.Host.portOptions()...)
+	}
 	args = append(args,
 		"-Djava.library.path="+env["LD_LIBRARY_PATH"],
 		"-Dstorm.conf.file="+c.Host.StormConfFile,
@@ -76,6 +80,15 @@ func (c Command) Build() (*Invocation, error) {
 	}
 	args = append(args, strconv.Itoa(c.Port), c.WorkerID)
 	return &Invocation{Path: c.Host.java(c.release().Version), Args: args, Env: env}, nil
+}
+
+// portOptions tell the launcher whom the worker's port serves. They follow the topology's options, which therefore cannot change them.
+func (h Host) portOptions() []string {
+	options := []string{"-D" + config.GustTrustedNetworks + "=" + strings.Join(config.TrustedNetworks(h.Conf).Strings(), ",")}
+	if trust.IsLoopback(h.Bind) && trust.IsLoopback(h.Hostname) {
+		options = append(options, "-Dgust.worker.address="+h.Bind)
+	}
+	return options
 }
 
 // memory holds a worker's assigned memory in whole MB. A value of 0 means that none was requested.

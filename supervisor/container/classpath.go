@@ -82,7 +82,7 @@ const launcherClass = "io.github.guststream.launcher.Launcher"
 // oldestLauncherJava is the release for which that class is compiled.
 const oldestLauncherJava = 11
 
-// launcherArgs returns what precedes the worker's main class. A worker to which gust adds nothing starts exactly as on Storm.
+// launcherArgs returns what precedes the worker's main class. A worker to which gust adds nothing else gets only the guard of its port.
 func (c Command) launcherArgs(release string) []string {
 	var options []string
 	if c.TwinJar != "" {
@@ -100,10 +100,14 @@ func (c Command) launcherArgs(release string) []string {
 	}
 	taps := c.Topology.Conf.Bool(config.GustWorkerJavaTap, c.Host.Conf.Bool(config.GustWorkerJavaTap, false))
 	canTap := taps && !stormversion.Parse(release).Before(2, 0)
-	if options == nil && !canTap && !c.sharesLogin() {
-		return nil
+	canGuard := canLaunch && c.StateJar != "" && !stormversion.Parse(release).Before(2, 0)
+	switch {
+	case options != nil || canTap || c.sharesLogin():
+		return slices.Insert(options, 0, launcherClass)
+	case canGuard:
+		return []string{launcherClass, "--guard-only"}
 	}
-	return slices.Insert(options, 0, launcherClass)
+	return nil
 }
 
 // needsExtensions reports whether the worker would compute something else without gust's extensions.

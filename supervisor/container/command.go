@@ -66,7 +66,7 @@ type Host struct {
 	LogDir, LocalDir, Artifacts string
 	// Hostname is the name by which other machines reach this one.
 	Hostname string
-	// Bind is the address that Go workers listen on, or "" for all. Java workers have no such setting.
+	// Bind is the address that Go workers listen on, or "" for all. Java workers follow it only if it is a loopback address.
 	Bind string
 	// ExtClassPath is $STORM_EXT_CLASSPATH of the supervisor, may be empty.
 	ExtClassPath string

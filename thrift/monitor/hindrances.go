@@ -6,6 +6,7 @@ package monitor
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
@@ -22,6 +23,8 @@ type Hindrances struct {
 	// ShortOfCPU has the ports of the workers that need more processors than they get.
 	ShortOfCPU []int32        `json:"short_of_cpu,omitempty"`
 	Blobs      []OutdatedBlob `json:"blobs,omitempty"`
+	// Refused has the addresses that the supervisor's port has refused in the last minute.
+	Refused []netip.Addr `json:"refused,omitempty"`
 	// Secret proves who sends the report, where supervisors share their keys.
 	Secret string `json:"secret,omitempty"`
 }

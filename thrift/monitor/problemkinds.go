@@ -31,6 +31,7 @@ const (
 	ProblemSpaceLow            = "space-low"
 	ProblemZooKeeperDown       = "zookeeper-down"
 	ProblemDaemonDuplicate     = "daemon-duplicate"
+	ProblemHostRefused         = "host-refused"
 )
 
 // The values of [Problem.Kind] for components.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/identity/sasl"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
@@ -55,6 +56,8 @@ type Config struct {
 	Addr string
 	// Listener, if set, is served in place of Addr. Run and Close close it.
 	Listener net.Listener
+	// Trusted has the other hosts that may connect.
+	Trusted trust.Networks
 	// MaxFrame bounds a frame in bytes, its length prefix not counted, in both directions.
 	MaxFrame int
 	// FrameKey is the conf key of MaxFrame, which is named when a request or a reply is above it. It may be empty.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/netio/intake"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/telemetry/histogram"
 )
 
@@ -42,6 +44,7 @@ type Server struct {
 	// lastGrace is how long calls have to return once their context has ended.
 	lastGrace time.Duration
 
+	gate     *trust.Gate
 	conns    *conns
 	buffers  *bufferPool
 	budget   *intake.Budget
@@ -62,6 +65,7 @@ func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 		return zapcore.NewSamplerWithOptions(core, time.Second, sameLogs, 0)
 	}))
 	s := &Server{cfg: cfg, fault: cfg.check(), methods: processor.ProcessorMap(), log: logger, lastGrace: cfg.ShutdownGrace}
+	s.gate = trust.NewGate(cfg.Trusted, logger)
 	if s.fault != nil {
 		return s // Listen and Run report the error
 	}
@@ -98,6 +102,9 @@ func (s *Server) Listen() (net.Addr, error) {
 	s.listener = l
 	return l.Addr(), nil
 }
+
+// Refused returns the addresses outside Config.Trusted that have tried to connect in the last minute.
+func (s *Server) Refused() []netip.Addr { return s.gate.Refused() }
 
 // Close releases the address. It is needed only if Listen is not followed by Run.
 func (s *Server) Close() error {
@@ -143,7 +150,7 @@ func (s *Server) accept(ctx, base context.Context) error {
 	retry := accept.Retry{First: firstAcceptPause, Max: lastAcceptPause, Report: func(err error, pause time.Duration) {
 		s.log.Warn("accept failed; pausing", zap.Duration("pause", pause), zap.Error(err))
 	}}
-	return accept.Loop(ctx, listener, retry, func(raw net.Conn) { s.welcome(base, raw) })
+	return accept.Loop(ctx, s.gate.Guard(listener), retry, func(raw net.Conn) { s.welcome(base, raw) })
 }
 
 // welcome admits a new connection, evicting a stalled or idle one if necessary, and starts serving it.

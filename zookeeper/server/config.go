@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 )
 
@@ -21,6 +22,8 @@ import (
 type Config struct {
 	// Addr is host:port to listen on; port 0 picks a free one. Required.
 	Addr string
+	// Trusted has the other hosts that may connect.
+	Trusted trust.Networks
 	// Dir holds the log and snapshots, and belongs to one server at a time. Required.
 	Dir string
 	// TickTime is ZooKeeper's unit of session time. Default 2 s.

@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/disk/wal"
 	"github.com/gust-stream/gust/internal/netio/accept"
 	"github.com/gust-stream/gust/internal/netio/intake"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/sys/clock"
 )
 
@@ -200,7 +201,7 @@ func (s *Server) accept(ctx context.Context) error {
 	retry := accept.Retry{First: pause, Max: pause, Report: func(err error, _ time.Duration) {
 		s.log.Warn("accept connection", zap.Error(err))
 	}}
-	return accept.Loop(ctx, s.listener, retry, s.start)
+	return accept.Loop(ctx, trust.NewGate(s.cfg.Trusted, s.log).Guard(s.listener), retry, s.start)
 }
 
 // start registers a connection and its reader, or closes it if there are too many.

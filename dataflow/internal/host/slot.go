@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"slices"
 	"sync"
@@ -110,9 +109,9 @@ func (s *slot) report(stage, task int, err error) {
 
 // Run runs the tasks until ctx ends, and then takes a last checkpoint if the other workers and the time allow it.
 func (s *slot) Run(ctx context.Context) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", s.setup.ListenAddr())
+	listener, err := s.setup.Listen(ctx)
 	if err != nil {
-		return fmt.Errorf("listen for other workers: %w", err)
+		return err
 	}
 	defer s.edges.Wait()
 	var linking sync.WaitGroup

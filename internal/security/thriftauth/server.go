@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/internal/identity/jaas"
 	"github.com/gust-stream/gust/internal/identity/kerberos"
 	"github.com/gust-stream/gust/internal/identity/sasl"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -38,12 +39,16 @@ type TokenVerifier interface {
 
 type mechanisms = map[string]func() (sasl.Server, error)
 
-// Serve fills in the SASL mechanisms, TLS and framing of a port. It changes nothing if the conf does not secure the port, and returns
+// Serve fills in the SASL mechanisms, TLS and framing of a port. A port without a login serves only the trusted networks. Serve returns
 // an error if a file that the port needs is unusable. tokens may be nil.
 func Serve(conf config.Conf, port Port, tokens TokenVerifier, cfg *rpc.Config) error {
 	t, err := transportOf(conf, port)
 	if err != nil {
 		return err
+	}
+	cfg.Trusted = config.TrustedNetworks(conf)
+	if Authenticates(conf, port) {
+		cfg.Trusted = trust.Everyone()
 	}
 	if t.tlsKey != "" {
 		if cfg.TLS, cfg.CheckCertificate, err = t.serverTLS(conf); err != nil {

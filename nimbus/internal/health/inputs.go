@@ -73,6 +73,9 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Sick = hm.sick()
 	s.hindrances = hm.hindrancesAt(s.Now)
 	s.Ensemble = hm.ensemble.Load()
+	if refusals := hm.refusals.Load(); refusals != nil {
+		s.Refusals = *refusals
+	}
 	s.SiteWaits = hm.Replication.SiteWaits()
 	s.Separations = hm.Replication.Separations()
 	s.Drains = hm.Drains.Stuck()

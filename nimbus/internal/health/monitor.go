@@ -6,6 +6,7 @@ package health
 
 import (
 	"context"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,6 +58,8 @@ type Deps struct {
 	Self        func() cluster.NimbusID
 	// StepAside lets another Nimbus lead, if there is one. It must not block.
 	StepAside func()
+	// Refused returns the addresses that the ports of this Nimbus have refused in the last minute.
+	Refused func() []netip.Addr
 }
 
 // Store is the part of the cluster state that this package uses.
@@ -176,6 +179,8 @@ type Monitor struct {
 	gatewayDisk atomic.Pointer[problems.Sick]
 	// ensemble is the result of the last probes of ZooKeeper's members, or nil.
 	ensemble atomic.Pointer[problems.Ensemble]
+	// refusals is the result of the last search for refused machines, or nil.
+	refusals atomic.Pointer[[]problems.Refusal]
 	// usage holds the CPU and memory of workers.
 	usage usageTable
 }

@@ -86,6 +86,7 @@ func (hm *Monitor) Run(ctx context.Context) error {
 	watching.Go(func() { hm.watchNimbuses(ctx) })
 	watching.Go(func() { hm.watchOwnDisk(ctx) })
 	watching.Go(func() { hm.watchEnsemble(ctx) })
+	watching.Go(func() { hm.watchRefusals(ctx) })
 	var steps, checks <-chan time.Time
 	if hm.cfg.HistoryEvery > 0 {
 		steps = time.Tick(hm.cfg.HistoryEvery)

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -147,6 +149,9 @@ func NimbusDialer(conf config.Conf, timeout time.Duration) (func(context.Context
 	return func(ctx context.Context) (*leader.Nimbus, error) {
 		nimbus, err := leader.Dial(ctx, cfg)
 		if errors.Is(err, leader.ErrNone) && !errors.Is(err, rpc.ErrLogin) && ctx.Err() == nil {
+			if slices.ContainsFunc(cfg.Seeds, func(seed string) bool { return !trust.IsLoopback(seed) }) {
+				err = fmt.Errorf("%w\na Nimbus without a login closes the connections of hosts outside its %s, and logs their addresses", err, config.GustTrustedNetworks)
+			}
 			err = fmt.Errorf("%w\ncheck nimbus.seeds and nimbus.thrift.port, in storm.yaml or with -c; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf", err)
 		}
 		return nimbus, err

@@ -45,7 +45,7 @@ func (d *DaemonSettings) Register(cmd *cobra.Command, bind string) {
 	d.name = cmd.Name()
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) { slim(cmd) }
 	d.viewLogs = func() bool { on, err := cmd.Flags().GetBool("logviewer"); return err == nil && on }
-	cmd.Flags().StringVar(&d.Bind, "bind", bind, "address that listeners bind to; empty is every address of this machine")
+	cmd.Flags().StringVar(&d.Bind, "bind", bind, "address that listeners bind to; empty is every address of this machine, or loopback if the configuration names no other host")
 	cmd.Flags().StringVar(&d.Level, "log-level", "info", "debug, info, warn or error")
 }
 
@@ -60,23 +60,26 @@ func (d *DaemonSettings) Load() (config.Conf, config.Sources, error) {
 	return d.Settings.Load()
 }
 
-// start reads and checks the conf and makes the logger.
-func (d *DaemonSettings) start() (config.Conf, config.Sources, *zap.Logger, error) {
+// start reads and checks the conf, makes the logger, and decides where the daemon listens.
+func (d *DaemonSettings) start(ctx context.Context) (Process, error) {
 	log, err := NewLogger(d.Level)
 	if err != nil {
-		return nil, config.Sources{}, nil, err
+		return Process{}, err
 	}
 	conf, sources, err := d.Load()
 	if err != nil {
-		return nil, sources, nil, err
+		return Process{}, err
 	}
 	if err := validate(conf, &sources, d.daemons()); err != nil {
-		return nil, sources, nil, err
+		return Process{}, err
 	}
 	log = withFile(log, d.name, conf, sources)
+	bind, err := chooseAddress(ctx, conf, sources, d.daemons(), d.Bind, log)
+	if err != nil {
+		return Process{}, err
+	}
 	warn(log, sources)
-	warnOfOpenPorts(log, doctor.OpenPorts(conf, d.daemons(), d.Bind))
-	return conf, sources, log, nil
+	return Process{Conf: conf, sources: sources, log: log, bind: bind}, nil
 }
 
 // warn tells of what is odd in a conf, once.

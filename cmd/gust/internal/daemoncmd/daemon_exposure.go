@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file warns of a daemon's ports that authenticate nobody.
+// This file applies the rule for ports without a login at a daemon's start.
 
 package daemoncmd
 
 import (
-	"net"
-	"slices"
-	"strings"
+	"context"
 
 	"go.uber.org/zap"
 
@@ -15,22 +13,19 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// warnOfOpenPorts logs one line if other hosts can use any port without logging in.
-func warnOfOpenPorts(log *zap.Logger, open []doctor.OpenPort) {
-	var ports, risks []string
-	for _, p := range open {
-		ports, risks = append(ports, p.String()), append(risks, p.Risk)
+// chooseAddress returns the address on which daemons listen, or "" for all. flag is the value of --bind. It returns an error if they must
+// not start. A cluster of one machine also gets a loopback name in conf, because its daemons and workers reach each other by that name.
+func chooseAddress(ctx context.Context, conf config.Conf, sources config.Sources, daemons config.Daemon, flag string, log *zap.Logger) (string, error) {
+	access := doctor.DecideAccess(conf, sources, daemons, flag)
+	if access.IsRefused() {
+		return "", access.Refusal(doctor.TrustedLine(ctx, config.NamedHosts(conf)))
 	}
-	if len(ports) > 0 {
-		log.Warn("listening beyond loopback without authentication",
-			zap.Strings("ports", ports), zap.Strings("anyone_can", slices.Compact(risks)), zap.String("remedy", doctor.SecureRemedy))
+	if access.LoopbackName != "" {
+		log.Info("serving only this machine, because the configuration names no other host and has no " + config.GustTrustedNetworks)
+		if conf.String(config.StormLocalHostname, "") == "" {
+			conf[config.StormLocalHostname] = access.LoopbackName
+			sources.Of[config.StormLocalHostname] = "override" // A supervisor passes its overrides on to its workers.
+		}
 	}
-}
-
-// openPorts returns the open ports of a "gust dev" that --bind has taken off loopback. It has one metrics port in place of the daemons'.
-func (s *DevSite) openPorts() []doctor.OpenPort {
-	if s.Bind == "localhost" || net.ParseIP(s.Bind).IsLoopback() {
-		return nil
-	}
-	return slices.DeleteFunc(doctor.OpenPorts(s.Conf, config.AllDaemons, s.Bind), func(p doctor.OpenPort) bool { return strings.HasPrefix(p.Key, "gust.metrics.") })
+	return access.Bind, nil
 }

@@ -61,7 +61,7 @@ and its workers. After a kill -9 the workers keep running, and the next start ad
 				return err
 			}
 			defer func() { _ = held.Release() }() // the process ends, and the lock with it
-			conf, sources, err := PrepareDev(&d, dir)
+			conf, sources, err := PrepareDev(cmd.Context(), &d, dir)
 			if err != nil {
 				return err
 			}
@@ -146,7 +146,6 @@ func (s *DevSite) logOf(daemon string) *zap.Logger {
 // supervisor goes first, so that its workers end while Nimbus and the cluster state still answer them; the cluster state
 // goes last, since all stand on it.
 func RunDev(ctx context.Context, site DevSite, ready func(context.Context) error) error {
-	warnOfOpenPorts(site.Log, site.openPorts())
 	defer closeAudit(site.audit, site.Log)
 	stack := rungroup.New(ctx)
 	starting, cancel := stack.Guard(ctx)
@@ -217,7 +216,7 @@ func startDev(ctx context.Context, site DevSite, stack *rungroup.Stack) (*nimbus
 	stack.Start("nimbus", n.Run)
 	watched.Nimbus(n, state, local)
 	if site.Conf.Has(config.GustSiteName) { // before workers, which wait for it
-		build, err := PrepareGateway(site.Conf, site.Sources, site.Bind, site.logOf("gateway"))
+		build, err := PrepareGateway(site.Conf, site.Sources, site.Bind, site.Bind, site.logOf("gateway"))
 		if err != nil {
 			return nil, err
 		}

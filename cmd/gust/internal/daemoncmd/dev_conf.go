@@ -5,6 +5,8 @@
 package daemoncmd
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -14,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
+	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/disk/atomicfile"
 	"github.com/gust-stream/gust/internal/disk/dirlock"
@@ -21,7 +24,7 @@ import (
 
 // PrepareDev reads the conf and fills in what one machine implies. All that is not a default will be in dir/conf/storm.yaml:
 // workers read it there, and so does "storm" when STORM_CONF_DIR names that directory.
-func PrepareDev(d *DaemonSettings, dir string) (config.Conf, config.Sources, error) {
+func PrepareDev(ctx context.Context, d *DaemonSettings, dir string) (config.Conf, config.Sources, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, config.Sources{}, err
@@ -51,6 +54,9 @@ func PrepareDev(d *DaemonSettings, dir string) (config.Conf, config.Sources, err
 	}
 	if err := onlyHere(conf.Strings(config.StormZookeeperServers)); err != nil {
 		return nil, sources, err
+	}
+	if access := doctor.DecideAccess(conf, sources, config.AllDaemons, cmp.Or(d.Bind, "0.0.0.0")); access.IsRefused() {
+		return nil, sources, access.Refusal(doctor.TrustedLine(ctx, config.NamedHosts(conf)))
 	}
 	sources.ConfDir = filepath.Join(dir, "conf")
 	return conf, sources, nil

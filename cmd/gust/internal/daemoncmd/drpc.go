@@ -32,7 +32,8 @@ them to the topologies that poll drpc.invocations.port. List its host in drpc.se
 Nimbus and of the clients. It also serves Apache Storm's clusters, and needs ZooKeeper only to verify
 worker tokens.
 
-Anyone who can reach the Thrift ports can call any function, and read and answer others' requests.`,
+A port without a login serves only this machine and gust.trusted.networks, whose users can call any
+function, and read and answer others' requests.`,
 		Example: "  gust drpc --config /etc/storm/storm.yaml\n  curl localhost:3774/drpc/words/cat",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsDrpcPort, func(ctx context.Context, p Process) error {
@@ -44,7 +45,7 @@ Anyone who can reach the Thrift ports can call any function, and read and answer
 				return err
 			}
 			cfg.HTTP.Plugins.Locate(p.sources)
-			listeners, err := cfg.Listen(ctx, d.Bind, nil)
+			listeners, err := cfg.Listen(ctx, p.bind, nil)
 			if err != nil {
 				return err
 			}

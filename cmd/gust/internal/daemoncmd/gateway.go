@@ -6,6 +6,9 @@ package daemoncmd
 
 import (
 	"context"
+	"maps"
+	"net"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/roster"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/security/audit"
 )
 
@@ -35,7 +39,7 @@ the active one.`,
 		Example: "  gust gateway --config /etc/storm/storm.yaml",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsGatewayPort, func(ctx context.Context, p Process) error {
-			build, err := PrepareGateway(p.Conf, p.sources, d.Bind, p.log)
+			build, err := PrepareGateway(p.Conf, p.sources, p.bind, d.Bind, p.log)
 			if err != nil {
 				return err
 			}
@@ -64,11 +68,15 @@ func withGatewaySession(conf config.Conf) config.Conf {
 // GatewayBuilder makes a gateway whose settings have been checked.
 type GatewayBuilder func(*cluster.State, roster.Files, *audit.Log) *gateway.Gateway
 
-// PrepareGateway finds what is wrong with conf and certificates before anybody waits for the cluster state.
-func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *zap.Logger) (GatewayBuilder, error) {
+// PrepareGateway finds what is wrong with conf and certificates before anybody waits for the cluster state. bind is the address
+// of the ports for this site, and flag is the value of --bind.
+func PrepareGateway(conf config.Conf, sources config.Sources, bind, flag string, log *zap.Logger) (GatewayBuilder, error) {
 	cfg, err := gateway.ConfigFrom(conf, sources.StormHome, bind)
 	if err != nil {
 		return nil, err
+	}
+	if !hasOnlyLocalPeers(cfg.Site) { // Sites log in with certificates, and one that joins by an invitation is in no configuration.
+		cfg.PeerBind = flag
 	}
 	identity, err := sites.LoadIdentity(cfg.Site)
 	if err != nil {
@@ -81,4 +89,12 @@ func PrepareGateway(conf config.Conf, sources config.Sources, bind string, log *
 	return func(state *cluster.State, files roster.Files, trail *audit.Log) *gateway.Gateway {
 		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: dial, Log: log, ConfFiles: files, Audit: trail})
 	}, nil
+}
+
+// hasOnlyLocalPeers reports whether a site lists peers, and reaches all of them on loopback.
+func hasOnlyLocalPeers(site sites.Config) bool {
+	return len(site.Peers) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(site.Peers)), func(peer sites.Peer) bool {
+		host, _, _ := net.SplitHostPort(peer.Address) // A peer without an address may connect from anywhere.
+		return !trust.IsLoopback(host)
+	})
 }

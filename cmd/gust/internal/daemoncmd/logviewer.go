@@ -27,12 +27,12 @@ func NewLogviewer() *cobra.Command {
 logviewer.cleanup.interval.secs is set. "gust supervisor --logviewer" does the same without a
 separate process.
 
-Anyone who can reach the port can read all logs and heap dumps, unless you require a login with
-ui.filter or logviewer.filter.`,
+Without a login by ui.filter or logviewer.filter, it serves only this machine and
+gust.trusted.networks, whose users can read all logs and heap dumps.`,
 		Example: "  gust logviewer --config /etc/storm/storm.yaml\n  curl localhost:8000/api/v1/listLogs",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsLogviewerPort, func(ctx context.Context, p Process) error {
-			viewer, err := openLogviewer(ctx, p, d.Bind)
+			viewer, err := openLogviewer(ctx, p)
 			if err != nil {
 				return err
 			}
@@ -44,13 +44,13 @@ ui.filter or logviewer.filter.`,
 }
 
 // openLogviewer makes a logviewer and opens its ports, which its Run closes.
-func openLogviewer(ctx context.Context, p Process, bind string) (*logviewer.Server, error) {
+func openLogviewer(ctx context.Context, p Process) (*logviewer.Server, error) {
 	cfg, err := logviewer.ConfigFrom(p.Conf, p.sources.StormHome)
 	if err != nil {
 		return nil, err
 	}
 	cfg.HTTP.Plugins.Locate(p.sources)
-	listeners, err := cfg.HTTP.Listen(ctx, bind)
+	listeners, err := cfg.HTTP.Listen(ctx, p.bind)
 	if err != nil {
 		return nil, err
 	}

@@ -105,6 +105,8 @@ type Process struct {
 	files   *fdlimit.Pool
 	monitor *monitor.Server
 	audit   *audit.Log
+	// bind is the address on which the daemon listens, or "" for all.
+	bind string
 	// confFiles reads the configuration again.
 	confFiles roster.Files
 }
@@ -119,7 +121,7 @@ func (d *DaemonSettings) RunE(key string, daemon func(context.Context, Process) 
 
 // run reads the conf and runs a daemon. Its port for metrics, which key names, answers from before it waits for the cluster state until it has ended.
 func (d *DaemonSettings) run(ctx context.Context, key string, daemon func(context.Context, Process) error) error {
-	conf, sources, log, err := d.start()
+	p, err := d.start(ctx)
 	if err != nil {
 		return err
 	}
@@ -127,23 +129,26 @@ func (d *DaemonSettings) run(ctx context.Context, key string, daemon func(contex
 	if err != nil {
 		return err
 	}
-	trail, err := d.openAudit(conf, sources, log)
+	trail, err := d.openAudit(p.Conf, p.sources, p.log)
 	if err != nil {
 		return err
 	}
-	defer closeAudit(trail, log)
-	m, err := openMonitor(ctx, conf, sources, key, d.Bind, log)
+	defer closeAudit(trail, p.log)
+	m, err := openMonitor(ctx, p.Conf, p.sources, key, d.Bind, p.log)
 	if err != nil {
-		return explainPort(err, conf)
+		return explainPort(err, p.Conf)
 	}
 	stack := rungroup.New(ctx)
 	m.start(stack, files)
-	confFiles := roster.Files{Paths: sources.Files, Load: func() (config.Conf, error) {
+	p.files = files
+	p.monitor = m.Server
+	p.audit = trail
+	p.confFiles = roster.Files{Paths: p.sources.Files, Load: func() (config.Conf, error) {
 		again, _, err := d.Load()
 		return again, err
 	}}
-	err = daemon(ctx, Process{Conf: conf, sources: sources, log: log, files: files, monitor: m.Server, audit: trail, confFiles: confFiles})
-	return errors.Join(explainPort(err, conf), stack.Stop())
+	err = daemon(ctx, p)
+	return errors.Join(explainPort(err, p.Conf), stack.Stop())
 }
 
 // serve runs the daemon that was added to the monitor.

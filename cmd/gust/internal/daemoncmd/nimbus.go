@@ -39,7 +39,7 @@ leader and replicate their blobs.`,
 				return Told(ctx, err)
 			}
 			defer state.Close()
-			n, err := buildNimbus(p.Conf, p.sources, d.Bind, nimbus.Deps{Cluster: state, Files: p.files, Audit: p.audit, Log: p.log, ConfFiles: p.confFiles})
+			n, err := buildNimbus(p.Conf, p.sources, p.bind, nimbus.Deps{Cluster: state, Files: p.files, Audit: p.audit, Log: p.log, ConfFiles: p.confFiles})
 			if err != nil {
 				return err
 			}

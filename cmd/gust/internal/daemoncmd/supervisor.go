@@ -52,7 +52,7 @@ its keyed state to other supervisors.`,
 				return Told(ctx, err)
 			}
 			defer state.Close()
-			s, err := buildSupervisor(p.Conf, p.sources, d.Bind, supervisor.Deps{
+			s, err := buildSupervisor(p.Conf, p.sources, p.bind, supervisor.Deps{
 				Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Audit: p.audit, Log: p.log,
 			}, false)
 			if err != nil {
@@ -61,7 +61,7 @@ its keyed state to other supervisors.`,
 			p.monitor.Supervisor(s, state, p.local())
 			group, ctx := errgroup.WithContext(ctx)
 			if viewLogs {
-				viewer, err := openLogviewer(ctx, p, d.Bind)
+				viewer, err := openLogviewer(ctx, p)
 				if err != nil {
 					return err
 				}

@@ -30,8 +30,8 @@ func NewUI() *cobra.Command {
 		Long: `Serves the web UI at / and the REST API below /api/v1, on ui.host and ui.port or ui.https.port. The
 API has the routes of Storm's UI and gust's own. Nimbus may be gust's or Apache Storm's.
 
-Anyone who can reach the port can read everything and kill any topology, unless you require a login
-with ui.filter.`,
+Without a login by ui.filter, it serves only this machine and gust.trusted.networks, whose users can
+read everything and kill any topology.`,
 		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/topology/summary",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: d.RunE(config.GustMetricsUiPort, func(ctx context.Context, p Process) error {
@@ -40,7 +40,7 @@ with ui.filter.`,
 				return err
 			}
 			cfg.HTTP.Plugins.Locate(p.sources)
-			if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(d.Bind, p.Conf.String(config.UiHost, ""))); err != nil {
+			if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(p.bind, p.Conf.String(config.UiHost, ""))); err != nil {
 				return err
 			}
 			deps.Files, cfg.HTTP.Load, cfg.HTTP.Audit = p.files.Share(), p.monitor.UI(deps.Nimbus), p.audit

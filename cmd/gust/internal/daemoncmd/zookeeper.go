@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
 	"github.com/gust-stream/gust/cmd/gust/internal/ensemble"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/sys/fdlimit"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
@@ -45,7 +46,7 @@ cluster's topologies if gust.zookeeper.login.required is true.`,
 			if err := ensemble.CheckSingle(files); err != nil {
 				return err
 			}
-			return ServeZookeeper(ctx, p, d.Bind, files)
+			return ServeZookeeper(ctx, p, files)
 		}),
 	}
 	d.Register(cmd, "")
@@ -66,8 +67,8 @@ func serveMember(ctx context.Context, p Process, bind, dir string) error {
 }
 
 // ServeZookeeper runs the server with its files in dir until ctx ends.
-func ServeZookeeper(ctx context.Context, p Process, bind, dir string) error {
-	zk, err := newZookeeperServer(p.Conf, bind, dir, p.files, p.log)
+func ServeZookeeper(ctx context.Context, p Process, dir string) error {
+	zk, err := newZookeeperServer(p.Conf, p.bind, dir, p.files, p.log)
 	if err != nil {
 		return err
 	}
@@ -90,7 +91,13 @@ func newZookeeperServer(conf config.Conf, bind, dir string, files *fdlimit.Pool,
 	if err != nil {
 		return nil, err
 	}
-	return server.New(server.Config{Addr: net.JoinHostPort(bind, port), Dir: dir, Files: files.Share(), TLS: encryption, Logins: logins}, log)
+	trusted := config.TrustedNetworks(conf)
+	if encryption != nil || conf.Bool(config.GustZookeeperLoginRequired, false) {
+		trusted = trust.Everyone()
+	}
+	return server.New(server.Config{
+		Addr: net.JoinHostPort(bind, port), Trusted: trusted, Dir: dir, Files: files.Share(), TLS: encryption, Logins: logins,
+	}, log)
 }
 
 func listenZookeeper(zk *server.Server) (net.Addr, error) {

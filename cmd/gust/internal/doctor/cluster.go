@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -106,7 +107,7 @@ func (s snapshot) includes(conf config.Conf) bool {
 		return false
 	}
 	own, _ := config.Hostname(conf) // a machine without a name can still be localhost
-	here := func(host string) bool { return host == own || isLoopback(host) }
+	here := func(host string) bool { return host == own || trust.IsLoopback(host) }
 	return slices.ContainsFunc(s.summary.Nimbuses, func(n *storm.NimbusSummary) bool { return here(n.Host) }) ||
 		slices.ContainsFunc(s.summary.Supervisors, func(n *storm.SupervisorSummary) bool { return here(n.Host) })
 }

@@ -61,6 +61,7 @@ func Examine(ctx context.Context, in Input) Report {
 		checkPorts(in, found.includes(in.Conf)),
 		checkNetwork(ctx, in),
 		checkTridentRoot(in),
+		found.checkAccess(ctx, in, java.Major),
 		checkSecurity(ctx, in),
 		ofCluster,
 		ofFields,

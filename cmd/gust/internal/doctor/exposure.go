@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file finds the ports that anyone may use without logging in. The daemons report them at their start too.
+// This file finds the ports that have no login.
 
 package doctor
 
@@ -10,11 +10,9 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/trust"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 )
-
-// SecureRemedy says how to close what OpenPorts finds.
-const SecureRemedy = `Run "gust secure init" to require certificates on every port, or close the ports to untrusted hosts with a firewall. See docs/operate/security.md.`
 
 // OpenPort is a port that authenticates nobody.
 type OpenPort struct {
@@ -29,24 +27,23 @@ func (p OpenPort) String() string {
 	return fmt.Sprintf("%s (%s)", strings.ReplaceAll(strings.Trim(fmt.Sprint(p.Ports), "[]"), " ", ", "), p.Key)
 }
 
-// OpenPorts returns the ports on which daemons with this conf and this --bind accept other hosts without authentication.
+// OpenPorts returns the ports on which daemons with this conf and this --bind would have no login for other hosts. Metrics have their own keys, and are not among them.
 func OpenPorts(conf config.Conf, daemons config.Daemon, bind string) []OpenPort {
 	var open []OpenPort
 	add := func(daemon config.Daemon, key string, authenticated bool, risk string) {
 		ports := conf.Ints(key)
-		if key != config.SupervisorSlotsPorts {
+		if key != config.SupervisorSlotsPorts && key != config.GustGatewayPorts {
 			ports = []int64{conf.Int(key, -1)}
 		}
 		if ports = slices.DeleteFunc(ports, func(port int64) bool { return port <= 0 }); daemons&daemon != 0 && !authenticated && len(ports) > 0 {
 			open = append(open, OpenPort{key, ports, risk})
 		}
 	}
-	// Java workers listen on all addresses, whatever their supervisor's address is.
-	add(config.DaemonSupervisor, config.SupervisorSlotsPorts, isOn(conf, config.StormMessagingNettyAuthentication) || isOn(conf, config.StormMessagingNettyTlsEnable),
-		"send tuples to workers")
-	if isLoopback(bind) {
-		return open
+	if trust.IsLoopback(bind) {
+		return nil
 	}
+	add(config.DaemonSupervisor, config.SupervisorSlotsPorts, config.WorkersLogIn(conf), "send tuples to workers")
+	add(config.DaemonGateway, config.GustGatewayPorts, config.WorkersLogIn(conf), "send tuples to other sites")
 	const runCode = "run code on every supervisor"
 	add(config.DaemonNimbus, config.NimbusThriftPort, replacedByTLS(conf, config.NimbusThriftPort) || thriftauth.Authenticates(conf, thriftauth.Nimbus), runCode)
 	add(config.DaemonNimbus, config.NimbusThriftTlsPort, thriftauth.Authenticates(conf, thriftauth.NimbusTLS), runCode)
@@ -60,17 +57,17 @@ func OpenPorts(conf config.Conf, daemons config.Daemon, bind string) []OpenPort 
 		add(daemon, plainKey, login || replacedByTLS(conf, plainKey), risk)
 		add(daemon, prefix+".https.port", login || conf.Bool(prefix+".https.need.client.auth", false), risk)
 	}
-	if bind != "" || !isLoopback(conf.String(config.UiHost, "")) {
+	if bind != "" || !trust.IsLoopback(conf.String(config.UiHost, "")) {
 		web(config.DaemonUI, "ui", config.UiPort, config.UiFilter, "see and kill every topology")
 	}
 	web(config.DaemonLogviewer, "logviewer", config.LogviewerPort, config.LogviewerFilter, "read all logs and heap dumps")
 	web(config.DaemonDRPC, "drpc", config.DrpcHttpPort, config.DrpcHttpFilter, "call any function")
-	return append(open, openMetrics(conf, daemons, bind)...)
+	return open
 }
 
 // openMetrics finds the metrics ports that other hosts can read without a token.
-func openMetrics(conf config.Conf, daemons config.Daemon, bind string) (open []OpenPort) {
-	if bind == "" && isLoopback(conf.String(config.GustMetricsHost, "127.0.0.1")) || conf.String(config.GustMetricsBearerFile, "") != "" ||
+func openMetrics(conf config.Conf, daemons config.Daemon) (open []OpenPort) {
+	if trust.IsLoopback(conf.String(config.GustMetricsHost, "127.0.0.1")) || conf.String(config.GustMetricsBearerFile, "") != "" ||
 		conf.String(config.UiFilter, "") != "" && !conf.Bool(config.GustMetricsOpen, false) {
 		return nil
 	}
@@ -84,16 +81,4 @@ func openMetrics(conf config.Conf, daemons config.Daemon, bind string) (open []O
 
 func isOn(conf config.Conf, key string) bool {
 	return conf.Bool(key, false) && !config.Unenforced(conf, key)
-}
-
-func checkOpenPorts(in Input) (findings []Finding) {
-	open := OpenPorts(in.Conf, in.Daemons, "")
-	for i, p := range open {
-		f := Finding{Area: Security, Subject: "no authentication on " + p.String(), Verdict: Warning, Detail: "anyone who reaches it can " + p.Risk}
-		if i == len(open)-1 {
-			f.Action = SecureRemedy
-		}
-		findings = append(findings, f)
-	}
-	return findings
 }

@@ -25,7 +25,7 @@ func checkSecurity(ctx context.Context, in Input) []Finding {
 		params := config.Conf(in.Conf.Map(key))
 		secrets = append(secrets, params.String("kerberos.keytab", ""), params.String("signature.secret.file", ""), params.String("file", ""))
 	}
-	return slices.Concat(checkOpenPorts(in), checkCertificates(in, time.Now()), logins, checkSecretFiles(in, secrets),
+	return slices.Concat(checkCertificates(in, time.Now()), logins, checkSecretFiles(in, secrets),
 		checkWorkerLogins(in), checkAdvisories(in))
 }
 

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/netio/trust"
 )
 
 func checkNetwork(ctx context.Context, in Input) []Finding {
@@ -51,7 +52,7 @@ func checkHostname(ctx context.Context, in Input) Finding {
 		return f
 	}
 	f.Detail = fmt.Sprintf("%s is %v", name, addrs)
-	if isLoopback(name) && !allLoopback(in.Conf.Strings(config.NimbusSeeds)) {
+	if trust.IsLoopback(name) && !allLoopback(in.Conf.Strings(config.NimbusSeeds)) {
 		f.note(Differs, "Nimbus on another machine cannot reach this one by that name", action)
 	}
 	return f
@@ -79,8 +80,6 @@ func judgeZookeeper(servers []string, faults []error, own bool) Finding {
 	return f
 }
 
-func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
-
 func allLoopback(hosts []string) bool {
-	return !slices.ContainsFunc(hosts, func(host string) bool { return !isLoopback(host) })
+	return !slices.ContainsFunc(hosts, func(host string) bool { return !trust.IsLoopback(host) })
 }

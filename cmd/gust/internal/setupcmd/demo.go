@@ -217,7 +217,7 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemoncmd.DaemonSetting
 		return err
 	}
 	began := time.Now()
-	conf, sources, err := daemoncmd.PrepareDev(d, run.dir)
+	conf, sources, err := daemoncmd.PrepareDev(ctx, d, run.dir)
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (s demoSites) run(ctx context.Context, out io.Writer, d *daemoncmd.DaemonSe
 	if err != nil {
 		return err
 	}
-	conf, sources, err := daemoncmd.PrepareDev(d, dir)
+	conf, sources, err := daemoncmd.PrepareDev(ctx, d, dir)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -45,6 +46,7 @@ type doctorFlags struct {
 	rolesGiven      bool
 	noFields        bool
 	allFields       bool
+	onlyNetworks    bool
 }
 
 // NewDoctor returns the command "doctor".
@@ -59,7 +61,8 @@ migration, and what to do about it. It changes nothing.
 
 It also checks this machine's Storm home, Java, ports, directories, limits and shared memory, so run
 it as the daemons' user. Like the daemons, it first runs storm-env.sh. It warns of ports without
-authentication and of secrets that others can read, and checks certificates, JAAS files and keytabs.
+a login and of secrets that others can read, and checks certificates, JAAS files and keytabs. If the
+daemons need gust.trusted.networks, it prints that line with the addresses of the cluster's machines.
 
 For each running Java topology, it lists the fields that a crash would erase, as gust explain does.
 
@@ -90,6 +93,9 @@ it is 3 if something differs.`,
 			if err != nil {
 				return err
 			}
+			if d.onlyNetworks && !d.JSON {
+				return blocker(report)
+			}
 			if d.JSON {
 				err = termtext.PrintJSON(cmd.OutOrStdout(), report)
 			} else {
@@ -111,13 +117,25 @@ it is 3 if something differs.`,
 	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus, ZooKeeper or the KDC")
 	flags.BoolVar(&d.noFields, "no-fields", false, topologycmd.NoFieldsUsage)
 	flags.BoolVar(&d.allFields, "all-fields", false, topologycmd.AllFieldsUsage)
+	flags.BoolVar(&d.onlyNetworks, "trusted-networks", false, "check only whether the daemons need gust.trusted.networks, and print its line if they do")
 	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
 	return cmd
 }
 
+// blocker returns the first finding that blocks as an error, or nil.
+func blocker(report doctor.Report) error {
+	for _, f := range report.Findings {
+		if f.Verdict == doctor.Blocks {
+			return fmt.Errorf("%s\n%s", f.Detail, f.Action)
+		}
+	}
+	return nil
+}
+
 // chooseConf reads ~/.storm as other clients do, unless the command line is about daemons or names their configuration.
 func (d *doctorFlags) chooseConf() error {
-	if d.ConfFile != "" || d.StormHome != "" || d.rolesGiven && !slices.Equal(d.roles, []string{"none"}) {
+	isAboutDaemons := d.rolesGiven && !slices.Equal(d.roles, []string{"none"})
+	if d.ConfFile != "" || d.StormHome != "" || d.onlyNetworks || isAboutDaemons {
 		return nil
 	}
 	return stormcmd.PreferUserConf()
@@ -168,7 +186,11 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 			return leader.Dial(ctx, way)
 		}
 	}
-	report := doctor.Examine(ctx, in)
+	examine := doctor.Examine
+	if d.onlyNetworks {
+		examine = doctor.ExamineAccess
+	}
+	report := examine(ctx, in)
 	return report, ctx.Err() // an interrupted examination must not pass for a good one
 }
 
@@ -209,7 +231,7 @@ func prepareDaemon(ctx context.Context, daemon config.Daemon, conf config.Conf, 
 			err = errors.Join(cfg.Protect(conf, sources.ConfDir, nil, nil), cfg.HTTP.Plugins.Locate(sources).Check(ctx))
 		}
 	case config.DaemonGateway:
-		_, err = daemoncmd.PrepareGateway(conf, sources, "", zap.NewNop())
+		_, err = daemoncmd.PrepareGateway(conf, sources, "", "", zap.NewNop())
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func newDevZookeeper() *cobra.Command {
 			}
 			dir := filepath.Join(path, "gust-data")
 			if err = os.RemoveAll(dir); err == nil {
-				err = daemoncmd.ServeZookeeper(ctx, p, d.Bind, dir)
+				err = daemoncmd.ServeZookeeper(ctx, p, dir)
 			}
 			return errors.Join(err, held.Release())
 		}),

@@ -9,11 +9,11 @@ import org.gust.launcher.Twin;
 /**
  * Prepares a JVM and then runs the worker's own main class in it.
  *
- * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] [--detours] MAIN_CLASS ARGUMENT...}.
+ * <p>Usage: {@code Launcher [--standby] [--extend | --try-extend] [--detours | --guard-only] MAIN_CLASS ARGUMENT...}.
  * With {@code --standby}, the JVM loads a worker's classes and waits
  * until its supervisor releases it. With {@code --extend}, the worker gets the extensions that its topology's configuration asks for.
  * With {@code --try-extend}, it runs without them if its Java is too old. With {@code --detours}, it gets its {@link Detours}.
- * Every worker that starts here can be tapped.
+ * Every worker that starts here gets a {@link PortGuard}, and can be tapped unless it has {@code --guard-only}.
  */
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
@@ -52,10 +52,15 @@ public final class Launcher {
                 main(rest);
             } else if (args[0].equals("--detours")) {
                 allowTaps();
+                GuardedTransport.install();
                 Detours.install();
+                run(rest);
+            } else if (args[0].equals("--guard-only")) {
+                GuardedTransport.install();
                 run(rest);
             } else {
                 allowTaps();
+                GuardedTransport.install();
                 run(args);
             }
         } catch (InvocationTargetException e) {

@@ -86,7 +86,7 @@ public final class FastTransport implements IContext {
             Seam.checkAll();
             WorkerState state = Seam.workerOf(callback);
             SelfTest.run(state.getWorkerTopologyContext());
-            worker = new FastWorker(state, transport.getClass() == Context.class);
+            worker = new FastWorker(state, isStormsTransport());
         } catch (RuntimeException | LinkageError e) {
             LOG.warn("This worker runs without the fast path, whose self-test has failed on this Storm: " + e.getMessage(), e);
             FastPathNotice.raise("its self-test has failed on this Storm: " + e);
@@ -96,6 +96,12 @@ public final class FastTransport implements IContext {
             LOG.info("The fast path is on. It replaces Storm's batch sizes, and Storm's wait strategies for bolts and for back-pressure.");
         }
         return transport.bind(topologyId, port, isMember() ? worker.member.takingNotes(callback) : callback, greeting);
+    }
+
+    /** The launcher's subclass of Storm's transport only guards the port. */
+    private boolean isStormsTransport() {
+        Class<?> type = transport.getClass();
+        return type == Context.class || "GuardedTransport".equals(type.getSimpleName());
     }
 
     private boolean isMember() {
