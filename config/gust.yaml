@@ -11,11 +11,11 @@ keys:
   - key: gust.trusted.networks
     checks: [{is: IsStringOrStringList}]
     default: []
-    doc: Addresses and CIDR ranges whose hosts may use the ports that have no login. The daemon's own machine always may. A topology cannot set it. See docs/operate/security.md.
+    doc: Addresses and CIDR ranges whose hosts may use the ports that have no login. The daemon's own machine always may. A topology cannot set it. See docs/operate/trusted-networks.md.
   - key: gust.http.hostnames
     checks: [{is: IsStringOrStringList}]
     default: []
-    doc: Further host names under which browsers may use an HTTP port that has no login, such as the name of a proxy. See docs/operate/security.md.
+    doc: Further host names under which browsers may use an HTTP port that has no login, such as the name of a proxy. See docs/operate/trusted-networks.md.
   - key: gust.worker.twin.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
@@ -72,7 +72,7 @@ keys:
     doc: Whether Java workers use gust's queues, acking and waiting in place of Storm's. Nimbus turns it on at a submit. Set it to false for a topology, or on Nimbus for all that are submitted afterwards. See docs/operate/fast-path.md.
   - key: gust.worker.java.tap
     checks: [{is: IsBoolean}]
-    doc: Whether Java workers start through gust's launcher, which gust tap needs, even if no other setting asks for it. It is off unless it is set. Set it for a topology, or on a supervisor for all of its workers. See docs/operate/tap.md.
+    doc: Whether gust tap works on Java workers that have none of gust's other extensions, such as the fast path. It is off unless it is set. Set it for a topology, or on a supervisor for all of its workers. See docs/operate/tap.md.
   - key: gust.worker.java.fast.obstacles
     checks: [{is: IsStringList}]
     doc: Nimbus lists in a topology's conf why some of its workers would run without the fast path, and gust explain prints it. Do not set it.

@@ -125,7 +125,7 @@ const (
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
 	// GustGatewayStreamsTls: Whether the gateway encrypts the connections to its port for named streams. Clients find the hash of its certificate in the cluster state, and need no setting.
 	GustGatewayStreamsTls = "gust.gateway.streams.tls"
-	// GustHttpHostnames: Further host names under which browsers may use an HTTP port that has no login, such as the name of a proxy. See docs/operate/security.md.
+	// GustHttpHostnames: Further host names under which browsers may use an HTTP port that has no login, such as the name of a proxy. See docs/operate/trusted-networks.md.
 	GustHttpHostnames = "gust.http.hostnames"
 	// GustKafkaPosition: Set it to false, for a topology or a spout, to leave the offsets and the first-poll strategy of Storm's Kafka spout as they are on Storm. See docs/develop/kafka-spout.md.
 	GustKafkaPosition = "gust.kafka.position"
@@ -317,7 +317,7 @@ const (
 	GustTopologyUpdate = "gust.topology.update"
 	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. A dataflow sets it to dataflow, which cannot be changed. See docs/develop/worker-engines.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
-	// GustTrustedNetworks: Addresses and CIDR ranges whose hosts may use the ports that have no login. The daemon's own machine always may. A topology cannot set it. See docs/operate/security.md.
+	// GustTrustedNetworks: Addresses and CIDR ranges whose hosts may use the ports that have no login. The daemon's own machine always may. A topology cannot set it. See docs/operate/trusted-networks.md.
 	GustTrustedNetworks = "gust.trusted.networks"
 	// GustUiJsonp: Whether Storm's REST routes honour the callback parameter (JSONP). Any web page that a user opens can then read whatever that user may read. See docs/reference/rest.md.
 	GustUiJsonp = "gust.ui.jsonp"
@@ -359,7 +359,7 @@ const (
 	GustWorkerJavaFastObstacles = "gust.worker.java.fast.obstacles"
 	// GustWorkerJavaHomeMap: The Java home for the workers of each Storm release, by version, where it is not JAVA_HOME. An entry counts for all releases with its first two numbers. See docs/start/storm-home.md.
 	GustWorkerJavaHomeMap = "gust.worker.java.home.map"
-	// GustWorkerJavaTap: Whether Java workers start through gust's launcher, which gust tap needs, even if no other setting asks for it. It is off unless it is set. Set it for a topology, or on a supervisor for all of its workers. See docs/operate/tap.md.
+	// GustWorkerJavaTap: Whether gust tap works on Java workers that have none of gust's other extensions, such as the fast path. It is off unless it is set. Set it for a topology, or on a supervisor for all of its workers. See docs/operate/tap.md.
 	GustWorkerJavaTap = "gust.worker.java.tap"
 	// GustWorkerLocalStores: Whether Nimbus leaves its own key stores and trust stores out of a topology's conf, so that workers use those in their machine's storm.yaml. See docs/operate/encryption.md.
 	GustWorkerLocalStores = "gust.worker.local.stores"

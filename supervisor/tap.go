@@ -92,7 +92,7 @@ func (w *running) sample(ctx context.Context, dir tap.Dir, q tap.Query) (tuples 
 	case errors.Is(err, tap.ErrNoTaps) && w.process.IsGo():
 		return nil, errors.New("its program was built with gust 0.2.0 or older, or is still starting")
 	case errors.Is(err, tap.ErrNoTaps):
-		return nil, fmt.Errorf("it is a Java worker without gust's launcher, or is still starting; update the topology with %s set to true", config.GustWorkerJavaTap)
+		return nil, fmt.Errorf("it is a Java worker without gust's extensions, or is still starting; update the topology with %s set to true", config.GustWorkerJavaTap)
 	case err != nil:
 		return nil, fmt.Errorf("write its request: %w", err)
 	}

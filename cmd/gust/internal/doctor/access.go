@@ -100,7 +100,7 @@ func (a Access) Refusal(line string) error {
   Require certificates on every port: run "gust secure init".
   Or trust some hosts without a login, with a line like this one in storm.yaml:
     %s
-  Add the other machines and your clients; "gust doctor" lists those of a running cluster. See docs/operate/security.md`, a.cause(), line)
+  Add the other machines and your clients; "gust doctor" lists those of a running cluster. See docs/operate/trusted-networks.md`, a.cause(), line)
 }
 
 func (a Access) cause() string {

@@ -38,7 +38,7 @@ func NewTap() *cobra.Command {
 keeps running as it is. For a dataflow, it prints the records that leave a stage or that a sink
 writes, and --stream selects any other operator of the stage.
 
-It works on Go workers, and on Java workers that start through gust's launcher, as they do with
+It works on Go workers, and on Java workers that have gust's extensions, as they do with
 gust.worker.java.tap or the fast path. You need the right to debug the topology, and the audit
 log records each sample.`,
 		Example: "  gust tap words split\n  gust tap words split --stream errors -n 100 --wait 30s\n  gust tap words split --follow --json | jq -c '.tuples[].values'",
