@@ -7,11 +7,7 @@
 package goworker
 
 import (
-	"fmt"
-	"maps"
-	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
@@ -47,14 +43,6 @@ func TestWorkersFollowASupervisorToAnotherAddress(t *testing.T) {
 	}
 }
 
-// named is a site whose supervisors have one slot each, and names in a hosts file that all daemons see.
-type named struct {
-	*rig
-	site    *gustcluster.Site
-	network *netns.Network
-	hosts   string
-}
-
 func newNamed(t *testing.T) *named {
 	t.Helper()
 	network := netns.New(t, "one", "two")
@@ -75,28 +63,6 @@ func newNamed(t *testing.T) *named {
 	t.Cleanup(func() { n.end(n.site.Stop) })
 	testbed.Must(t, n.site.Start(t.Context()))
 	return n
-}
-
-func (n *named) writeHosts() {
-	text := []byte("127.0.0.1 localhost\n")
-	machine, err := os.Hostname()
-	testbed.Must(n.t, err)
-	text = fmt.Appendln(text, "127.0.0.1", machine)
-	for _, name := range slices.Sorted(maps.Keys(n.network.Hosts)) {
-		text = fmt.Appendln(text, n.network.Hosts[name], name+".test")
-	}
-	testbed.Must(n.t, os.WriteFile(n.hosts, text, 0o644))
-}
-
-func (n *named) workerOn(supervisor string) gustcluster.Worker {
-	n.t.Helper()
-	workers, err := n.site.Workers()
-	testbed.Must(n.t, err)
-	i := slices.IndexFunc(workers, func(w gustcluster.Worker) bool { return w.Supervisor == supervisor })
-	if i < 0 {
-		n.t.Fatalf("%s has no worker\n%s", supervisor, n.logs())
-	}
-	return workers[i]
 }
 
 // move restarts a machine at another address. It changes the address first, so that no peer sees a connection end.

@@ -80,6 +80,7 @@ func TestImageAsAHelmChartRunsIt(t *testing.T) {
 	im := newLab(t, "zk", "nimbus-0", "supervisor-0", "job").buildImage()
 	conf, _ := im.volume("/conf", 0o755)
 	testbed.Must(t, os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte("storm.zookeeper.servers: [zk]\nnimbus.seeds: [nimbus-0]\nnimbus.childopts: -Xmx1g\n"+
+		"gust.trusted.networks: [10.0.0.0/8]\n"+
 		"topology.state.provider: io.github.guststream.state.KeyValueStateProvider\n"), 0o644))
 	pod := func(host string, command ...string) running {
 		c := container{host: host, user: strconv.Itoa(nameless), readOnly: true, direct: true, command: command, mounts: []string{conf + ":/conf:ro", im.jar + ":/app.jar:ro"}}

@@ -19,7 +19,7 @@ func TestNimbusAdvertisesItsCanonicalName(t *testing.T) {
 	u.under = []string{"unshare", "--uts", "--mount", "sh", "-ec", `echo node7 > /proc/sys/kernel/hostname; mount --bind hosts /etc/hosts; exec "$@"`, "sh"}
 	ports, err := testbed.Ports(2)
 	testbed.Must(t, err)
-	u.write("gust.yaml", fmt.Appendf(nil, "storm.zookeeper.port: %d\nnimbus.thrift.port: %d\n", ports[0], ports[1]))
+	u.write("gust.yaml", fmt.Appendf(nil, "storm.zookeeper.port: %d\nnimbus.thrift.port: %d\ngust.trusted.networks: [127.0.0.1]\n", ports[0], ports[1]))
 	u.daemon("gust zookeeper --config gust.yaml")
 	u.daemon("gust nimbus --config gust.yaml")
 	u.awaitOutput("storm list --config gust.yaml", "No topologies")

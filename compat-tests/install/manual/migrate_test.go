@@ -7,8 +7,10 @@
 package manual
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/internal/harness"
@@ -34,6 +36,12 @@ func TestMigrationPage(t *testing.T) {
 	nimbus, worker := boot("nimbus-host", "nimbus.Nimbus"), boot("worker1", "supervisor.Supervisor")
 	const oldCluster = "storm list --config /opt/apache-storm/conf/storm.yaml"
 	nimbus.awaitOutput(oldCluster, "No topologies")
+
+	// Doctor finds the supervisor, which no configuration names. The hosts see the file change, and Storm's daemons run on.
+	nimbus.awaitOutput("STORM_HOME=/opt/apache-storm gust doctor --trusted-networks 2>&1 || true", l.network.Hosts["worker1"]+`"`)
+	refusal := nimbus.run("! STORM_HOME=/opt/apache-storm gust doctor --trusted-networks 2>&1")
+	line := regexp.MustCompile(`gust.trusted.networks: \[.*\]`).FindString(refusal)
+	testbed.Must(t, os.WriteFile(conf, fmt.Appendf(read(t, conf), "\n%s\n", line), 0o644))
 
 	doctor, trial := p.take("gust doctor"), p.take("gust-trial")
 	for _, h := range []*host{nimbus, worker} {
