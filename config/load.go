@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // Options says where the conf comes from. The zero value reads nothing and gives the built-in defaults.
@@ -56,8 +57,8 @@ const StormHome = "storm.home"
 const builtin = "built-in"
 
 // Load returns the merged conf: gust's defaults, Storm's defaults, storm.yaml (or the file named instead), storm-cluster-auth.yaml
-// if there is one, further files, overrides. It does not validate, so that a tool can show a faulty conf; call [Validate] next.
-// An error names the file. The conf may hold secrets: show it only through [Redact].
+// if there is one, further files, GUST_TRUSTED_NETWORKS, overrides. It does not validate, so that a tool can show a faulty conf; call
+// [Validate] next. An error names the file. The conf may hold secrets: show it only through [Redact].
 func Load(o Options) (Conf, Sources, error) {
 	env := o.Env
 	if env == nil {
@@ -82,6 +83,7 @@ func Load(o Options) (Conf, Sources, error) {
 		src.Files = append(src.Files, path)
 		conf = overlay(conf, over, path, &src)
 	}
+	conf = overlay(conf, fromEnvironment(env), "override", &src)
 	conf = overlay(conf, o.Overrides, "override", &src)
 	set := Conf{} // what somebody wrote; the defaults of another release may have keys that the table lacks
 	for k, where := range src.Of {
@@ -93,6 +95,18 @@ func Load(o Options) (Conf, Sources, error) {
 	src.Warnings = append(src.Warnings, warnIdle(set, defaults)...)
 	src.Warnings = append(src.Warnings, warnChildopts(set, defaults)...)
 	return conf, src, nil
+}
+
+// fromEnvironment returns the list of trusted networks, which a container must be able to get without a storm.yaml of its own.
+func fromEnvironment(env func(string) string) Conf {
+	var networks []any
+	for network := range strings.FieldsSeq(strings.ReplaceAll(env("GUST_TRUSTED_NETWORKS"), ",", " ")) {
+		networks = append(networks, network)
+	}
+	if networks == nil {
+		return nil
+	}
+	return Conf{GustTrustedNetworks: networks}
 }
 
 func overlay(base, over Conf, name string, src *Sources) Conf {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A cluster on one Docker host. The services find each other by the names zookeeper and nimbus, as with the official Storm image.
-# The published ports ask for no login, so they are open to this host only.
+# The published ports ask for no login, so they are open to this host only, and the daemons serve only the services' own subnet.
 
 name: gust
 
@@ -11,6 +11,8 @@ x-daemon: &daemon
   restart: unless-stopped
   read_only: true
   tmpfs: ["/tmp:exec"] # Java libraries unpack native code there
+  environment:
+    GUST_TRUSTED_NETWORKS: &subnet 10.166.27.0/24 # choose another if your host uses these addresses
 
 services:
   zookeeper:
@@ -40,6 +42,11 @@ services:
     command: [storm, ui]
     volumes: ["/logs"]
     ports: ["127.0.0.1:8080:8080"]
+
+networks:
+  default:
+    ipam:
+      config: [{subnet: *subnet}]
 
 volumes:
   zookeeper-data:

@@ -30,15 +30,23 @@ func TestImageByTheComposeFile(t *testing.T) {
 	var compose struct {
 		Services map[string]struct {
 			Hostname                string
+			Environment             map[string]string
 			Command, Volumes, Tmpfs []string
 			ReadOnly                bool   `yaml:"read_only"`
 			ShmSize                 string `yaml:"shm_size"`
+		}
+		Networks map[string]struct {
+			IPAM struct{ Config []struct{ Subnet string } }
 		}
 	}
 	testbed.Must(t, yaml.Unmarshal(checkout(t, "packaging/container/compose.yaml"), &compose))
 	services, containers := map[string]container{}, map[string]running{}
 	for name, s := range compose.Services {
 		c := container{host: s.Hostname, readOnly: s.ReadOnly, shm: strings.TrimSuffix(s.ShmSize, "b"), command: s.Command}
+		if trusted := s.Environment["GUST_TRUSTED_NETWORKS"]; trusted != compose.Networks["default"].IPAM.Config[0].Subnet {
+			t.Errorf("%s trusts %q, which is not the file's subnet", name, trusted)
+		}
+		c.env = im.trustLab()
 		for _, volume := range s.Volumes {
 			_, target, _ := strings.Cut(volume, "/") // a name may come first
 			_, mount := im.volume("/"+target, 0o755)
@@ -84,6 +92,7 @@ func TestImageAsAHelmChartRunsIt(t *testing.T) {
 		"topology.state.provider: io.github.guststream.state.KeyValueStateProvider\n"), 0o644))
 	pod := func(host string, command ...string) running {
 		c := container{host: host, user: strconv.Itoa(nameless), readOnly: true, direct: true, command: command, mounts: []string{conf + ":/conf:ro", im.jar + ":/app.jar:ro"}}
+		c.env = im.trustLab()
 		for _, target := range []string{"/data", "/logs", "/tmp"} {
 			_, mount := im.volume(target, 0o777)
 			c.mounts = append(c.mounts, mount)
@@ -120,7 +129,12 @@ func TestImageEntryPoint(t *testing.T) {
 		"an unwritable /conf":   {container{mounts: []string{empty + ":/conf:ro"}, command: localDir}, 1, "cannot write /conf/storm.yaml"},
 		"another program":       {container{command: []string{"sh", "-c", "id -u; id -u storm"}}, 0, "^0\n1000\n"},
 		"Storm's path":          {container{command: []string{"/apache-storm/bin/storm", "version"}}, 0, `Storm \S+ \(/apache-storm\)`},
-		"a terminal and Ctrl-C": {container{command: []string{"python3", "-c", pressCtrlC}}, 0, "status 0"},
+		"a terminal and Ctrl-C": {container{env: im.trustLab(), command: []string{"python3", "-c", pressCtrlC}}, 0, "status 0"},
+		"no trusted networks":   {container{command: []string{"storm", "nimbus"}}, 1, `gust\.trusted\.networks: \[`},
+		"two trusted networks": {
+			container{env: []string{"GUST_TRUSTED_NETWORKS=10.1.0.0/16,fd00::/8"}, command: []string{"storm", "localconfvalue", "gust.trusted.networks"}},
+			0, `10\.1\.0\.0/16.*fd00::/8`,
+		},
 	} {
 		t.Log(name)
 		c.host = "one"

@@ -18,11 +18,11 @@ import (
 func TestWorkersInContainersCheckEachOthersNames(t *testing.T) {
 	im := newLab(t, "zookeeper", "nimbus", "one", "two", "client").buildImage()
 	stores, mount := im.volume("/stores", 0o755)
-	im.exec(im.run(container{host: "zookeeper", command: []string{"gust", "zookeeper"}}))
-	nimbus := im.exec(im.run(container{host: "nimbus", command: []string{"storm", "nimbus"}}))
+	im.exec(im.run(container{host: "zookeeper", env: im.trustLab(), command: []string{"gust", "zookeeper"}}))
+	nimbus := im.exec(im.run(container{host: "nimbus", env: im.trustLab(), command: []string{"storm", "nimbus"}}))
 	var supervisors []*user
 	for _, name := range []string{"one", "two"} {
-		supervisors = append(supervisors, im.exec(im.run(container{host: name, mounts: []string{mount}, command: []string{"storm", "supervisor"}})))
+		supervisors = append(supervisors, im.exec(im.run(container{host: name, env: im.trustLab(), mounts: []string{mount}, command: []string{"storm", "supervisor"}})))
 	}
 	nimbus.awaitOutput("gust top --json", `"supervisors": 2`)
 	submit := func(name, certified string) {

@@ -99,6 +99,11 @@ func (im *image) run(c container) running {
 	return im.start(system{name: c.host, dir: im.t.TempDir(), lower: im.layers, shm: cmp.Or(c.shm, "64m"), mode: mode, mounts: c.mounts, argv: append(argv, c.command...)})
 }
 
+// trustLab returns the environment with which a container trusts the lab's hosts.
+func (im *image) trustLab() []string {
+	return []string{"GUST_TRUSTED_NETWORKS=" + strings.TrimSuffix(im.network.Center, "1") + "0/24"}
+}
+
 // volume returns a new directory of root's, and its mount.
 func (im *image) volume(target string, mode os.FileMode) (dir, mount string) {
 	im.t.Helper()
