@@ -33,6 +33,7 @@ contents:
   - {src: gust/share/zsh/site-functions/*, dst: /usr/share/zsh/site-functions/, packager: rpm}
   - {src: gust/share/doc/gust, dst: /usr/share/doc/gust, type: tree}
 scripts:
+  preinstall: preinstall # packaging/scripts/preinstall with its program
   postinstall: packaging/scripts/postinstall
   preremove: packaging/scripts/preremove
   postremove: packaging/scripts/postremove

@@ -70,11 +70,10 @@ func TestUpgradeKeepsTheStormOfASecuredCluster(t *testing.T) {
 	names := []string{"node1", "node2"}
 	l := newLab(t, "desk", "node1", "node2")
 	l.jar = buildAppFor(t, testbed.NeedPart(t, "build/storm-home/"+testbed.Storm2, "make storm2"))
-	released := testbed.NeedPart(t, "build/released-dist", "make released-dist")
 	var all []*host
 	for _, name := range slices.Concat(names, []string{"desk"}) {
-		h := l.boot(name, released+":/mnt/released:ro")
-		h.run(useJava21 + "; sudo apt-get install /mnt/released/gust_*.deb")
+		h := l.bootReleased(name)
+		h.run(useJava21)
 		all = append(all, h)
 	}
 	nodes := all[:2]
