@@ -172,13 +172,15 @@ func (t *TLS) config(host, address string) (*tls.Config, error) {
 	return cfg, nil
 }
 
-// verifyHost accepts a certificate for the server's name or address. As in ZooKeeper's Java client, the common name counts if the
-// certificate has no alternative names.
+// verifyHost accepts a certificate for the server's name or address, as ZooKeeper's Java client does.
 func verifyHost(cert *x509.Certificate, host, address string) error {
-	if cert.VerifyHostname(address) == nil || len(cert.DNSNames)+len(cert.IPAddresses) == 0 && strings.EqualFold(cert.Subject.CommonName, host) {
+	if cert.VerifyHostname(address) == nil {
 		return nil
 	}
-	return cert.VerifyHostname(host)
+	if err := keystore.CheckName(cert, host); err != nil {
+		return fmt.Errorf("%w; name the server as its certificate does, or set %s: false", err, config.StormZookeeperSslHostnameVerification)
+	}
+	return nil
 }
 
 // classify adds ErrAuthentication to the error of a handshake, unless it is one of the network.

@@ -277,6 +277,10 @@ keys:
   - key: gust.tls.truststore.password
     checks: [{is: IsString}]
     doc: Password of gust.tls.truststore.path.
+  - key: gust.nimbus.tls.hostname.verification
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: true
+    doc: Whether a client of Nimbus's TLS port requires a certificate that names the host that it has dialled. See docs/operate/authentication.md.
   - key: gust.supervisor.thrift.tls
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
@@ -607,6 +611,7 @@ docs:
   storm.local.dir: Directory where a daemon keeps its state on disk; relative to the Storm home.
   storm.local.hostname: Name under which this machine is known to the cluster; unset means what the system says.
   storm.log4j2.conf.dir: Directory of worker.xml, which configures the logging of workers; relative to the Storm home.
+  storm.zookeeper.ssl.hostnameVerification: Whether the certificate of a ZooKeeper server must name its host. With TLS, gust's default is true.
   storm.messaging.netty.tls.hostnameVerification: Whether Java workers of Storm 3.1 and later check the host name in each other's certificates. Go workers do not.
   topology.tracing.tracer: Class with which Java workers of Storm 3.2 and later trace tuples. A trace ends at a Go worker.
   topology.tuple.compression.enable: Whether Java workers compress large tuples. Go workers and gateways then read compressed tuples, but send theirs uncompressed.

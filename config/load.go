@@ -85,6 +85,9 @@ func Load(o Options) (Conf, Sources, error) {
 	}
 	conf = overlay(conf, fromEnvironment(env), "override", &src)
 	conf = overlay(conf, o.Overrides, "override", &src)
+	if LeavesZookeeperNamesToGust(conf, src) {
+		conf[StormZookeeperSslHostnameVerification] = true
+	}
 	set := Conf{} // what somebody wrote; the defaults of another release may have keys that the table lacks
 	for k, where := range src.Of {
 		if where != "defaults" {
@@ -107,6 +110,13 @@ func fromEnvironment(env func(string) string) Conf {
 		return nil
 	}
 	return Conf{GustTrustedNetworks: networks}
+}
+
+// LeavesZookeeperNamesToGust reports whether a conf has TLS for ZooKeeper, and does not say whether the server's name is checked.
+// gust then checks it, whereas Storm's default accepts any name.
+func LeavesZookeeperNamesToGust(conf Conf, src Sources) bool {
+	from := src.Of[StormZookeeperSslHostnameVerification]
+	return conf.Bool(StormZookeeperSslEnable, false) && cmp.Or(from, "defaults") == "defaults"
 }
 
 func overlay(base, over Conf, name string, src *Sources) Conf {

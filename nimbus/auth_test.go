@@ -27,7 +27,7 @@ func TestSecuredNimbusesReplicateAndFailOver(t *testing.T) {
 	if err := os.WriteFile(jaas, []byte(`StormServer { M required user_storm="x"; }; StormClient { M required username=storm password="x"; };`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	key := ca.Issue(t, "nimbus", time.Hour)
+	key := ca.Issue(t, "nimbus", time.Hour, nimbustest.Host)
 	for name, conf := range map[string]config.Conf{
 		"digest": {config.NimbusThriftTransport: "org.apache.storm.security.auth.digest.DigestSaslTransportPlugin", config.JavaSecurityAuthLoginConfig: jaas},
 		"only TLS": {

@@ -188,6 +188,9 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 			cfg.Overrides[key] = conf[key]
 		}
 	}
+	if config.LeavesZookeeperNamesToGust(conf, src) {
+		cfg.Overrides[config.StormZookeeperSslHostnameVerification] = true // A Java worker reads Storm's defaults itself.
+	}
 	cfg.Slot.KillGrace = secs(config.SupervisorWorkerShutdownSleepSecs, 3)
 	cfg.Health.Dir = healthDir(cfg.Health.Dir, src.StormHome)
 	for _, port := range conf.Ints(config.SupervisorSlotsPorts) {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestFromConf(t *testing.T) {
@@ -65,5 +66,15 @@ func TestFromConfNamesAllFaults(t *testing.T) {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("error does not name %q: %v", want, err)
 		}
+	}
+}
+
+func TestJavaWorkersCheckZooKeepersNameByDefault(t *testing.T) {
+	t.Parallel()
+	conf, sources, err := config.Load(config.Options{Overrides: config.Conf{config.StormZookeeperSslEnable: true, config.StormLocalHostname: "localhost"}})
+	testbed.Must(t, err)
+	cfg, err := FromConf(conf, sources)
+	if err != nil || !cfg.Overrides.Bool(config.StormZookeeperSslHostnameVerification, false) {
+		t.Errorf("workers get %v, %v", cfg.Overrides, err)
 	}
 }

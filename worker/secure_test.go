@@ -39,7 +39,8 @@ func (n *tlsNimbus) SendSupervisorWorkerHeartbeat(ctx context.Context, _ *storm.
 func TestBeatsReachNimbusWithTheTopologysCertificate(t *testing.T) {
 	t.Parallel()
 	ca := certtest.New(t)
-	nimbus, daemon := &tlsNimbus{port: testbed.Port(t), callers: make(chan string, 1)}, ca.Issue(t, "daemon", time.Hour)
+	nimbus := &tlsNimbus{port: testbed.Port(t), callers: make(chan string, 1)}
+	daemon := ca.Issue(t, "daemon", time.Hour, "127.0.0.1")
 	machine := config.Conf{
 		config.NimbusSeeds: []any{"127.0.0.1"}, config.NimbusThriftTlsPort: int64(nimbus.port), config.NimbusThriftTlsServerOnly: true,
 		config.GustTlsKeystorePath: daemon, config.GustTlsTruststorePath: ca.Trust,

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"math"
@@ -192,8 +193,8 @@ type ClientConfig struct {
 	TLS *tls.Config
 	// Unframed leaves out the frames, as Storm's servers expect over TLS, unless the connection logs in with SASL.
 	Unframed bool
-	// VerifyHost requires a server certificate that names the dialled host, even if TLS skips the standard verification.
-	VerifyHost bool
+	// VerifyHost, if set, decides whether the server's certificate is that of the dialled host, even if TLS skips the standard verification.
+	VerifyHost func(server *x509.Certificate, host string) error
 	// Login, if set, authenticates the connection with SASL.
 	Login Login
 }

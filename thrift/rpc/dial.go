@@ -54,8 +54,8 @@ func open(ctx context.Context, addr, host string, cfg *ClientConfig) (net.Conn, 
 	if hungUp(err) {
 		return nil, fmt.Errorf("the server closed the connection during the TLS handshake; check that this port uses TLS: %w", err)
 	}
-	if tc, ok := nc.(*tls.Conn); ok && cfg.VerifyHost {
-		if err := tc.ConnectionState().PeerCertificates[0].VerifyHostname(host); err != nil {
+	if tc, ok := nc.(*tls.Conn); ok && cfg.VerifyHost != nil {
+		if err := cfg.VerifyHost(tc.ConnectionState().PeerCertificates[0], host); err != nil {
 			_ = nc.Close() // the error says more
 			return nil, fmt.Errorf("check the server's certificate: %w", err)
 		}

@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,6 +60,8 @@ func newShared(t *testing.T, more []string, names ...string) *shared {
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		noFault(t, err)
 		template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+		template.DNSNames = []string{"localhost"}
+		template.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)}
 		der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 		private, err2 := x509.MarshalPKCS8PrivateKey(key)
 		certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})

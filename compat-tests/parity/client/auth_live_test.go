@@ -177,7 +177,7 @@ func TestClusterWithOnlyTLS(t *testing.T) {
 		yaml = append(yaml, daemon+".thrift.client.use.tls: true")
 		for _, side := range []string{"server", "client"} {
 			keys := daemon + ".thrift.tls." + side
-			yaml = append(yaml, keys+".keystore.path: "+ca.Issue(t, side, time.Hour), keys+".truststore.path: "+ca.Trust)
+			yaml = append(yaml, keys+".keystore.path: "+ca.Issue(t, side, time.Hour, "localhost", "127.0.0.1"), keys+".truststore.path: "+ca.Trust)
 		}
 	}
 	cluster := gustcluster.NewDev(t, yaml...)

@@ -95,8 +95,8 @@ func TestTLS(t *testing.T) {
 func keys(ctx context.Context, t *testing.T, dir, name string) string {
 	t.Helper()
 	store := filepath.Join(dir, name)
-	keytool(ctx, t, store, "-genkeypair", "-alias", "own", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN="+name, "-ext", "san=dns:localhost",
-		"-keypass", password)
+	keytool(ctx, t, store, "-genkeypair", "-alias", "own", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN="+name,
+		"-ext", "san=dns:localhost,ip:127.0.0.1", "-keypass", password)
 	return store
 }
 

@@ -9,13 +9,14 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/gust-stream/gust/internal/disk/filecache"
 	"github.com/gust-stream/gust/internal/identity/certs"
 )
 
 // Client returns the settings of a client that shows the certificate in key, or none where key has no path, and believes a server that
-// trust vouches for. As with Storm's client the server may have any name: certificates that work there need not have one.
+// trust vouches for. It leaves the server's name to the caller, who may use CheckName.
 // The files are read now, and again for a connection when they have changed.
 func Client(key, trust File) (*tls.Config, error) {
 	cfg, check := LazyClient(key, trust)
@@ -60,6 +61,14 @@ func LazyClient(key, trust File) (cfg *tls.Config, check func() error) {
 func AnyName(cfg *tls.Config) {
 	cfg.InsecureSkipVerify = true // VerifyConnection does it, without the name
 	cfg.VerifyConnection = func(state tls.ConnectionState) error { return verify(state.PeerCertificates, cfg.RootCAs) }
+}
+
+// CheckName accepts a certificate for a host. As in Java, the common name counts if the certificate has no alternative names.
+func CheckName(server *x509.Certificate, host string) error {
+	if len(server.DNSNames)+len(server.IPAddresses) == 0 && strings.EqualFold(server.Subject.CommonName, host) {
+		return nil
+	}
+	return server.VerifyHostname(host)
 }
 
 func verify(chain []*x509.Certificate, roots *x509.CertPool) error {

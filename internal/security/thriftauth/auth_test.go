@@ -222,7 +222,8 @@ func TestCertificatesAreCheckedAndRenewed(t *testing.T) {
 	t.Parallel()
 	for daemon, port := range map[string]thriftauth.Port{"nimbus": thriftauth.NimbusTLS, "supervisor": thriftauth.Supervisor} {
 		ca, next := certtest.New(t), certtest.New(t)
-		serverKey, clientKey := ca.Issue(t, "server", time.Hour), ca.Issue(t, "ann", time.Hour)
+		serverKey := ca.Issue(t, "server", time.Hour, "localhost")
+		clientKey := ca.Issue(t, "ann", time.Hour)
 		conf := stormTLS(daemon, serverKey, clientKey, ca.Trust, ca.Trust)
 		s := serve(t, conf, port)
 		client, err := thriftauth.NewClient(conf, port)
@@ -239,15 +240,35 @@ func TestCertificatesAreCheckedAndRenewed(t *testing.T) {
 		s.says(client, "check the server's certificate: x509: certificate has expired")
 		s.reports(serverKey + " expired at")
 
-		testbed.Must(t, errors.Join(os.Rename(next.Issue(t, "server", time.Hour), serverKey), os.Rename(next.Trust, ca.Trust)))
+		testbed.Must(t, errors.Join(os.Rename(next.Issue(t, "server", time.Hour, "localhost"), serverKey), os.Rename(next.Trust, ca.Trust)))
 		s.says(client, "certificate|CN=bob||")
+	}
+}
+
+func TestAClientChecksTheNameOfNimbus(t *testing.T) {
+	t.Parallel()
+	ca := certtest.New(t)
+	const accepted = "certificate|CN=ann||"
+	const refused = "or set " + config.GustNimbusTlsHostnameVerification + ": false"
+	for serverKey, want := range map[string]string{
+		ca.Issue(t, "nimbus", time.Hour, "localhost"):                  accepted,
+		ca.Issue(t, "localhost", time.Hour):                            accepted,
+		ca.Issue(t, "nimbus", time.Hour):                               refused,
+		ca.Issue(t, "localhost", time.Hour, "other.example"):           refused,
+		ca.Issue(t, thriftauth.SupervisorName, time.Hour, "localhost"): "may not act as Nimbus",
+	} {
+		conf := stormTLS("nimbus", serverKey, ca.Issue(t, "ann", time.Hour), ca.Trust, ca.Trust)
+		s := serve(t, conf, thriftauth.NimbusTLS)
+		s.says(thriftauth.LazyClient(conf, thriftauth.Nimbus), want)
+		s.says(thriftauth.WorkerClient(conf, thriftauth.Nimbus), want)
+		s.says(thriftauth.LazyClient(config.Merge(conf, config.Conf{config.GustNimbusTlsHostnameVerification: false}), thriftauth.Nimbus), accepted)
 	}
 }
 
 func TestSASLInsideTLS(t *testing.T) {
 	t.Parallel()
 	ca := certtest.New(t)
-	conf := stormTLS("nimbus", ca.Issue(t, "nimbus", time.Hour), ca.Issue(t, "worker", time.Hour), ca.Trust, ca.Trust)
+	conf := stormTLS("nimbus", ca.Issue(t, "nimbus", time.Hour, "localhost"), ca.Issue(t, "worker", time.Hour), ca.Trust, ca.Trust)
 	certificate := thriftauth.LazyClient(conf, thriftauth.Nimbus)
 	storms := serve(t, conf, thriftauth.NimbusTLS)
 	storms.says(certificate.WithToken(token), "certificate|CN=worker||")

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -31,8 +32,8 @@ type Client struct {
 
 	tls         *tls.Config
 	checkStores func() error
-	verifyHost  bool
-	tlsPort     int // of Nimbus
+	verifyHost  func(server *x509.Certificate, host string) error // nil if any name will do
+	tlsPort     int                                               // of Nimbus
 
 	login    *filecache.Value[login] // nil if the client has no SASL login of its own
 	actingAs string

@@ -137,10 +137,33 @@ func (c *Client) prepareTLS(conf config.Conf) error {
 		return fmt.Errorf("connect with TLS: %s is not set", s.key.path)
 	}
 	c.tls, c.checkStores = keystore.LazyClient(key, trust)
-	c.verifyHost = c.machine
-	if trust == machineStores().trust.in(conf) && (s == machineStores() || s.trust.in(conf).Path == "") {
-		c.verifyHost = true
+	trustsMachines := s == machineStores() || s.trust.in(conf).Path == ""
+	trustsMachines = trustsMachines && trust == machineStores().trust.in(conf)
+	if trustsMachines {
 		requireDaemon(c.tls, conf)
+	}
+	switch {
+	case c.port == NimbusTLS:
+		if conf.Bool(config.GustNimbusTlsHostnameVerification, true) {
+			c.verifyHost = verifyNimbus
+		}
+	case c.machine, trustsMachines:
+		c.verifyHost = (*x509.Certificate).VerifyHostname
+	}
+	return nil
+}
+
+// SupervisorName is the common name of the hosts to which "gust secure" gives only the rights of a supervisor.
+const SupervisorName = "gust-supervisor"
+
+// verifyNimbus refuses a supervisor's certificate whatever names it has, because topologies can read its key, and all pods of a
+// chart share their names.
+func verifyNimbus(server *x509.Certificate, host string) error {
+	if server.Subject.CommonName == SupervisorName {
+		return fmt.Errorf("it is that of a supervisor, which may not act as Nimbus on %s", host)
+	}
+	if err := keystore.CheckName(server, host); err != nil {
+		return fmt.Errorf("%w; name Nimbus as its certificate does, or set %s: false", err, config.GustNimbusTlsHostnameVerification)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"net"
 	"os"
 	"path/filepath"
 	"testing"
@@ -37,11 +38,17 @@ func New(tb testing.TB) *Authority {
 	return a
 }
 
-// Issue returns the path of a key store for a common name and some host names. The certificate expires after life, which may be negative.
+// Issue returns the path of a key store for a common name and some host names or addresses. The certificate expires after life, which may be negative.
 func (a *Authority) Issue(tb testing.TB, name string, life time.Duration, hosts ...string) string {
 	tb.Helper()
 	key, certificate := newKey(tb), template(name, life)
-	certificate.DNSNames = hosts
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			certificate.IPAddresses = append(certificate.IPAddresses, ip)
+		} else {
+			certificate.DNSNames = append(certificate.DNSNames, host)
+		}
+	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	testbed.Must(tb, err)
 	path := filepath.Join(tb.TempDir(), "key.pem")
