@@ -318,7 +318,7 @@ func TestRedact(t *testing.T) {
 		TopologyEnvironment: map[string]any{"AWS_SECRET_ACCESS_KEY": "x", "PATH": "/bin"},
 		WorkerChildopts:     `-Xmx1g -Djavax.net.ssl.keyStorePassword=abc -Da.b="c d"`, "jdbc": "jdbc:x://u:pw@host/db?token=abc&a=1",
 		TaskCredentialsPollSecs: int64(30), TopologyAutoCredentials: []any{"a.B"}, NimbusSeeds: []any{"localhost"},
-		TopologyWorkerChildopts: "-Dmaps.apiKey=abc -Ds3.access-key=abc -Dsort.key=a", "jaas": `Plain required username = "u" password = "a b";`,
+		TopologyWorkerChildopts: "-Dmaps.apiKey=abc -Ds3.access-key=abc -Dsort.key=a", "jaas": `Plain required username = "u" password = "a \" b";`,
 	}
 	want := Conf{
 		StormZookeeperAuthPayload: "*****", StormZookeeperTopologyAuthPayload: "*****", StormZookeeperTopologyAuthScheme: "*****",
@@ -336,6 +336,32 @@ func TestRedact(t *testing.T) {
 	}
 	if d := cmp.Diff(before, in); d != "" {
 		t.Errorf("the argument was changed: %s", d)
+	}
+}
+
+func TestSecretsInCommandLines(t *testing.T) {
+	t.Parallel()
+	words := []string{"load.py", "--password", "a", "--api-key=b", "x.py --db-token 'c d' -v", "--ask-password", "-v", "db://u:e@host", "tokens", "f"}
+	want := []string{"load.py", "--password", "*****", "--api-key=*****", "x.py --db-token ***** -v", "--ask-password", "-v", "db://u:*****@host", "tokens", "f"}
+	if d := cmp.Diff(want, RedactCommand(words)); d != "" {
+		t.Error(d)
+	}
+	conf := Conf{"command": []any{"--secret", "a"}, "db": map[string]any{"password": "b"}, "db.user": "ann", "unset.password": nil}
+	if d := cmp.Diff([]string{"command", "db"}, SecretKeys(conf)); d != "" {
+		t.Error(d)
+	}
+}
+
+func TestZooKeepersNameIsCheckedUnlessTheConfSaysOtherwise(t *testing.T) {
+	t.Parallel()
+	for want, own := range map[bool]Conf{
+		true:  {StormZookeeperSslEnable: true},
+		false: {StormZookeeperSslEnable: true, StormZookeeperSslHostnameVerification: false},
+	} {
+		conf, _, err := Load(Options{Overrides: own})
+		if got := conf[StormZookeeperSslHostnameVerification]; err != nil || got != want {
+			t.Errorf("%v gives %v, %v", own, got, err)
+		}
 	}
 }
 

@@ -87,7 +87,14 @@ func redactValue(v any) any {
 	case map[string]any:
 		return redactMap(v)
 	case []any:
-		return convertList(v, redactValue)
+		out := convertList(v, redactValue)
+		for i := 1; i < len(v); i++ {
+			flag, _ := v[i-1].(string)
+			if word, ok := v[i].(string); ok && isSecretArgument(flag, word) {
+				out[i] = Redacted
+			}
+		}
+		return out
 	case string:
 		return redactText(v)
 	default:
@@ -97,11 +104,42 @@ func redactValue(v any) any {
 
 // Secrets inside a text: a property or variable on a command line such as worker.childopts, and the password of a URL.
 var (
-	secretOption = regexp.MustCompile(`(?i)([\w.-]*(?:` + optionWords + `)[\w.-]*(?:=| += *))("[^"]*"|'[^']*'|[^\s"',;&]+)`)
+	secretOption = regexp.MustCompile(`(?i)([\w.-]*(?:` + optionWords + `)[\w.-]*(?:=| += *))(` + quoted + `|[^\s"',;&]+)`)
 	urlPassword  = regexp.MustCompile(`(://[^\s/:@]*:)[^\s/@]+@`)
+	// secretFlag is a flag whose value is the next word, and flagAndSecret is both in one text.
+	secretFlag    = regexp.MustCompile(`(?i)^` + flagName + `$`)
+	flagAndSecret = regexp.MustCompile(`(?i)((?:^|\s)` + flagName + `\s+)(` + quoted + `|[^\s=-]\S*)`)
 )
+
+// quoted is a value in quotes. A backslash escapes a quote, as in JAAS, unless no other quote follows.
+const quoted = `"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|"[^"]*"|'[^']*'`
+
+const flagName = `-[\w.-]*(?:` + optionWords + `)[\w.-]*`
+
+func isSecretArgument(flag, word string) bool {
+	return secretFlag.MatchString(flag) && !strings.HasPrefix(word, "-")
+}
+
+// RedactCommand returns a copy of a command line in which the secrets have become [Redacted].
+func RedactCommand(words []string) []string {
+	out := slices.Clone(words)
+	for i, word := range words {
+		out[i] = redactText(word)
+		if i > 0 && isSecretArgument(words[i-1], word) {
+			out[i] = Redacted
+		}
+	}
+	return out
+}
+
+// SecretKeys returns the keys of conf whose values [Redact] changes, in order.
+func SecretKeys(conf Conf) []string {
+	shown := Redact(conf)
+	return slices.DeleteFunc(conf.Keys(), func(key string) bool { return reflect.DeepEqual(shown[key], conf[key]) })
+}
 
 func redactText(s string) string {
 	s = secretOption.ReplaceAllString(s, "${1}"+Redacted)
+	s = flagAndSecret.ReplaceAllString(s, "${1}"+Redacted)
 	return urlPassword.ReplaceAllString(s, "${1}"+Redacted+"@")
 }

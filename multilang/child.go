@@ -18,6 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/multilang/codec"
 	"github.com/gust-stream/gust/multilang/component"
@@ -182,7 +183,7 @@ func (c *child) live(ctx context.Context, failed *ChildError) error {
 		others.Wait()
 		return fmt.Errorf("%w: %w", ErrStart, err)
 	}
-	c.log.Info("child started", zap.Strings("command", c.cfg.Command), zap.Int("pid", p.pid))
+	c.log.Info("child started", zap.Strings("command", config.RedactCommand(c.cfg.Command)), zap.Int("pid", p.pid))
 	c.notePid(strconv.Itoa(p.pid))
 	c.life.sign(c.now())
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/errcode"
 )
 
@@ -43,7 +44,7 @@ type ChildError struct {
 
 func (e *ChildError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "component %s, task %d, command %q: %s", e.Component, e.Task, e.Command, e.Cause)
+	fmt.Fprintf(&b, "component %s, task %d, command %q: %s", e.Component, e.Task, config.RedactCommand(e.Command), e.Cause)
 	if e.Exit != "" {
 		fmt.Fprintf(&b, " (%s)", e.Exit)
 	}

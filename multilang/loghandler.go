@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/multilang/component"
 )
 
@@ -54,7 +55,7 @@ func (c *child) startLogHandler(environ []string, mark string) (end func()) {
 	var parts, printing sync.WaitGroup
 	p, err := startHeld(command, environment(environ, c.cfg.Env, mark), c.cfg.Dir, mark, &parts)
 	if err != nil {
-		c.log.Warn("cannot start the log handler", zap.Strings("command", command), zap.Error(err))
+		c.log.Warn("cannot start the log handler", zap.Strings("command", config.RedactCommand(command)), zap.Error(err))
 		return parts.Wait
 	}
 	wake, over := make(chan struct{}, 1), make(chan struct{})
@@ -73,7 +74,8 @@ func (c *child) startLogHandler(environ []string, mark string) (end func()) {
 			}
 			lines := c.handler.swap(wake)
 			if _, err := p.stdin.Write(lines); err != nil {
-				c.log.Warn("log handler no longer accepts messages", zap.Strings("command", command), zap.ByteString("left", append(lines, c.handler.swap(nil)...)), zap.Error(err))
+				c.log.Warn("log handler no longer accepts messages", zap.Strings("command", config.RedactCommand(command)),
+					zap.ByteString("left", append(lines, c.handler.swap(nil)...)), zap.Error(err))
 				return
 			}
 		}

@@ -232,7 +232,7 @@ func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {
 	if err != nil || action != storm.ProfileAction_JSTACK_DUMP {
 		return err
 	}
-	return r.user.Do(func() error { return localstate.WriteFile(filepath.Join(r.dir, "jstack-"+name+".txt"), text, 0o644) })
+	return r.user.Do(func() error { return localstate.WriteFile(filepath.Join(r.dir, "jstack-"+name+".txt"), text, 0o600) })
 }
 
 func (r profiler) scriptArgs(action storm.ProfileAction) []string {

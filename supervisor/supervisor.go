@@ -297,11 +297,14 @@ func (s *Supervisor) serve(ctx context.Context) error {
 
 // prepare makes the directories, reads the id and opens the Thrift port.
 func (s *Supervisor) prepare() error {
-	// JARs and the workers' startup files may hold secrets, whereas operators need to read the logs.
+	// JARs and the workers' startup files may hold secrets. Of the logs, each slot's directory is closed.
 	err := errors.Join(os.MkdirAll(s.cfg.Layout.Supervisor(), 0o750), os.MkdirAll(s.cfg.Layout.Workers(), 0o750),
 		os.MkdirAll(s.cfg.Layout.Artifacts, 0o755))
 	if err != nil {
 		return err
+	}
+	if err := s.cfg.closeLogs(); err != nil {
+		s.log.Warn("other accounts may be able to read the logs of earlier workers", zap.Error(err))
 	}
 	if s.id, err = loadID(s.cfg.Layout, s.cfg.State.Dir, s.log); err != nil {
 		return err

@@ -30,7 +30,7 @@ type logs struct {
 
 // openLogs opens the log in dir. maxBytes is the size at which it is cut, keep how many older parts stay.
 func openLogs(dir string, maxBytes int64, keep int) (*logs, error) {
-	file, err := logfile.Open(filepath.Join(dir, logName), 0o644, maxBytes, keep)
+	file, err := logfile.Open(filepath.Join(dir, logName), 0o600, maxBytes, keep)
 	if err != nil {
 		return nil, fmt.Errorf("open the log: %w", err)
 	}

@@ -57,6 +57,7 @@ func (c Command) Build() (*Invocation, error) {
 	if c.sharesLogin() {
 		args = append(args, "-Dgust.worker.share.login=true")
 	}
+	args = append(args, c.maskingOptions()...)
 	args = append(args, archive...)
 	args = append(args, options...)
 	if len(c.launcherArgs(release)) > 0 {

@@ -32,6 +32,8 @@ type Command struct {
 	StateJar string
 	// MaskingJar is the JAR that keeps passwords out of worker.log, or "" for none. A launcher sets it if the conf has one.
 	MaskingJar string
+	// MaskedKeys are the keys whose values that JAR masks.
+	MaskedKeys []string
 	// AddConfDir adds Host.ConfDir to a class path from supervisor.worker.version.classpath.map. A launcher sets it if that has no storm.yaml.
 	AddConfDir bool
 	// TwinJar is the JAR with the main class of a standby JVM. It is "" for an ordinary worker.

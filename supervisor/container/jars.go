@@ -9,9 +9,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/disk/regularfile"
@@ -28,23 +30,42 @@ func stateJar(layout localstate.Layout) (string, error) {
 	return path, nil
 }
 
-// maskingJar writes the JAR that keeps passwords out of worker.log and returns its path, or "" if the worker's conf has none.
-func maskingJar(layout localstate.Layout, cmd *Command) (string, error) {
-	for _, conf := range []config.Conf{cmd.Host.Conf, cmd.Topology.Conf} {
-		for key, value := range conf {
-			nested := key == config.GustKafkaSpouts || key == config.GustTopologySiteConf
-			secret := nested || slices.Contains([]string{".password", ".secret", ".payload"}, filepath.Ext(key))
-			if value == nil || !secret {
-				continue
+// provideMasking gives cmd the JAR and the keys that keep secrets out of worker.log, if the worker's conf has any.
+func provideMasking(layout localstate.Layout, cmd *Command) error {
+	// The worker reads the file as it is now, which may be newer than the supervisor's conf. It reports a fault in it itself.
+	text, _ := regularfile.ReadFile(confFile(cmd.Host.ConfDir, cmd.Host.StormConfFile))
+	file, _ := config.ParseYAML(text)
+	var keys []string
+	for _, conf := range []config.Conf{cmd.Host.Conf, file, cmd.Topology.Conf} {
+		keys = append(keys, config.SecretKeys(conf)...)
+		for _, key := range []string{config.GustKafkaSpouts, config.GustTopologySiteConf, config.GustTopologySiteConfReplaced} {
+			if conf[key] != nil { // These hold whole confs of clients and sites.
+				keys = append(keys, key)
 			}
-			path, err := placeJar(layout, "gust-masking", jars.Masking())
-			if err != nil {
-				return "", fmt.Errorf("write the JAR that masks passwords: %w", err)
-			}
-			return path, nil
 		}
 	}
-	return "", nil
+	if len(keys) == 0 {
+		return nil
+	}
+	slices.Sort(keys)
+	cmd.MaskedKeys = slices.Compact(keys)
+	var err error
+	if cmd.MaskingJar, err = placeJar(layout, "gust-masking", jars.Masking()); err != nil {
+		return fmt.Errorf("write the JAR that masks passwords: %w", err)
+	}
+	return nil
+}
+
+// maskingOptions returns the JVM's options that name the keys to the MaskingJar.
+func (c Command) maskingOptions() []string {
+	if len(c.MaskedKeys) == 0 {
+		return nil
+	}
+	var escaped []string
+	for _, key := range c.MaskedKeys {
+		escaped = append(escaped, url.QueryEscape(key))
+	}
+	return []string{"-Dgust.masked.keys=" + strings.Join(escaped, ",")}
 }
 
 // placeJar writes a JAR that the workers of all users can read. Its name depends on its content, so that an upgraded gust

@@ -176,7 +176,7 @@ func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, u
 		if err := provideConf(l.cfg.Layout, cmd, l.cfg.Users != nil); err != nil {
 			return "", nil, nil, err
 		}
-		if cmd.MaskingJar, err = maskingJar(l.cfg.Layout, cmd); err != nil {
+		if err := provideMasking(l.cfg.Layout, cmd); err != nil {
 			return "", nil, nil, err
 		}
 		if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
@@ -288,7 +288,7 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 		// again.
 		var f *os.File
 		err := w.user.Do(func() (err error) {
-			f, err = os.OpenFile(open.path, open.flag|syscall.O_NONBLOCK, 0o644)
+			f, err = os.OpenFile(open.path, open.flag|syscall.O_NONBLOCK, 0o600)
 			return err
 		})
 		if err != nil {

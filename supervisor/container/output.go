@@ -79,7 +79,7 @@ const maxExcess = 1 << 30
 // keepPart compresses f into the newest old part of the file at path.
 func keepPart(f io.Reader, path string, keep int) error {
 	tmp := localstate.TempName(filepath.Dir(path), filepath.Base(path))
-	if err := logfile.Compress(f, tmp, 0o644); err != nil {
+	if err := logfile.Compress(f, tmp, 0o600); err != nil {
 		return err
 	}
 	if err := logfile.Shift(path, keep); err != nil {

@@ -28,10 +28,22 @@ func (w *Worker) setUp(cmd Command) error {
 	return w.user.Do(func() error { return fillWorkerDir(layout, cmd, layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)) })
 }
 
-// giveDirs creates the two directories that a worker writes into, owned by its user.
+// giveDirs creates the two directories that a worker writes into, for its user alone. Their mode protects the logs and dumps
+// that a JVM creates there, whatever the umask.
 func (w *Worker) giveDirs(cmd Command) error {
 	layout := w.l.cfg.Layout
-	return errors.Join(w.user.Give(layout.Worker(w.id)), w.user.Give(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)))
+	for _, dir := range []string{layout.Worker(w.id), layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)} {
+		if err := w.user.Give(dir); err != nil {
+			return err
+		}
+		if w.user != nil {
+			continue
+		}
+		if err := os.Chmod(dir, 0o700); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // takeSlot creates the files that only the slot's active worker has, and a standby JVM lacks.
@@ -61,6 +73,16 @@ func markSlot(layout localstate.Layout, cmd Command) error {
 	}
 	if err := localstate.WriteFile(filepath.Join(artifacts, "worker.yaml"), notes, 0o644); err != nil {
 		return err
+	}
+	if cmd.Program == "" {
+		// Log4j would give the log the mode that the umask allows, and a copy of it would keep that.
+		log, err := os.OpenFile(filepath.Join(artifacts, logName), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err == nil {
+			err = log.Close()
+		}
+		if err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
 	}
 	// The worker writes this file when it is up; until then it would name the process of the slot's last worker.
 	if err := os.Remove(filepath.Join(artifacts, "worker.pid")); err != nil && !errors.Is(err, fs.ErrNotExist) {
