@@ -136,7 +136,7 @@ import "embed"
 //go:embed thrift/monitor/*[^t].go
 //go:embed thrift/rpc/*[^t].go thrift/rpc/client.go thrift/rpc/transport.go
 //go:embed thrift/storm/*[^t].go thrift/storm/assignment.go
-//go:embed topology/*[^t].go topology/component.go
+//go:embed topology/*[^t].go topology/component.go topology/redact.go
 //go:embed topology/engine/*[^t].go topology/engine/inspect.go topology/engine/objects/PartialKeyGroupingAll.ser topology/engine/objects/ShellBolt.ser topology/engine/objects/ShellSpout.ser
 //go:embed topology/engine/classfile/*[^t].go
 //go:embed topology/engine/javaobject/*[^t].go topology/engine/javaobject/text.go

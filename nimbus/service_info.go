@@ -94,14 +94,22 @@ func (n *Nimbus) GetUserTopology(ctx context.Context, id string) (*storm.StormTo
 		return nil, err
 	}
 	if t.MultiSite == nil {
-		return t.Code.User, nil
+		return n.shownCode(ctx, t, t.Code.User), nil
 	}
 	user := *t.Code.User
 	user.Spouts = maps.Clone(user.Spouts)
 	delete(user.Spouts, topology.BorderID)
 	user.Bolts = maps.Clone(user.Bolts)
 	maps.DeleteFunc(user.Bolts, func(id string, _ *storm.Bolt) bool { return topology.AtGateway(id) })
-	return &user, nil
+	return n.shownCode(ctx, t, &user), nil
+}
+
+// shownCode returns code without its secrets, unless the caller may change the topology.
+func (n *Nimbus) shownCode(ctx context.Context, t *model.Topology, code *storm.StormTopology) *storm.StormTopology {
+	if code == nil || n.guard.AllowsSecrets(ctx, t) {
+		return code
+	}
+	return topology.Redact(code)
 }
 
 // GetTopology returns a topology with the system's components.
@@ -113,7 +121,11 @@ func (n *Nimbus) GetTopology(ctx context.Context, id string) (*storm.StormTopolo
 	if t.Broken != nil {
 		return nil, t.Broken
 	}
-	return topology.System(config.Merge(n.cfg.Conf, t.Code.Conf), t.Code.User)
+	system, err := topology.System(config.Merge(n.cfg.Conf, t.Code.Conf), t.Code.User)
+	if err != nil {
+		return nil, err
+	}
+	return n.shownCode(ctx, t, system), nil
 }
 
 // GetTopologyHistory returns the ids of the running and the killed topologies whose logs a user may read. An empty name stands for

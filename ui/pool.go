@@ -54,11 +54,14 @@ func newPool(cfg leader.Config, principal func(context.Context) string) *pool {
 
 // user returns the name for which Nimbus is called in a request, or "" if all requests get the same answers.
 func (p *pool) user(ctx context.Context) string {
-	if p.principal == nil {
+	if p.principal == nil || ctx.Value(asItself{}) != nil {
 		return ""
 	}
 	return p.principal(ctx)
 }
+
+// asItself is the key of a context whose calls have the UI's own rights. Their answers must not reach the request's user.
+type asItself struct{}
 
 // Call asks on a connection that is there, and again on a new one if that was dead. What changes something must not be sent twice, and
 // only to who leads now, so it always gets a new one.

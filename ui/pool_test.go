@@ -66,12 +66,31 @@ func TestUsersArePassedOn(t *testing.T) {
 	}
 }
 
+func TestTheLagOfAReaderIsAskedWithTheSpoutsOwnLogin(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Merge(digesttest.Conf(t, "ui", "ann"), config.Conf{
+		config.NimbusAuthorizer: acl, config.NimbusAdmins: []any{"ui"},
+	})})
+	code := nimbustest.WordCount(1, 1, 1)
+	for _, spout := range code.Spouts { // The password is empty, which a masked one is not.
+		spout.Common.JSONConf = new(`{"config.groupid": "g", "config.topics": "t", "config.bootstrap.servers": "127.0.0.1:1",
+			"config.security.protocol": "SASL_PLAINTEXT", "config.sasl.mechanism": "PLAIN", "config.sasl.jaas.config": "M required username=ann password='';"}`)
+	}
+	ann := storm.NewNimbusClient(digesttest.Dial(t, site.Addr(), "ann", ""))
+	id := nimbustest.Submit(t, ann, "words", config.Conf{config.TopologyReadonlyUsers: []any{"reader"}}, code)
+	own := config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: "", config.UiDisableSpoutLagMonitoring: false}
+	b := serveSite(t, site, own, func(_ *Config, deps *Deps) { deps.Nimbus.RPC = digesttest.Login(t, "ui") })
+	b.expect(http.StatusOK, "has no username and password", "GET topology/"+id+"/lag", as, "reader")
+	b.expect(http.StatusForbidden, "bob", "GET topology/"+id+"/lag", as, "bob")
+}
+
 func TestUsersArePassedOnOverTLS(t *testing.T) {
 	t.Parallel()
 	ca := certtest.New(t)
 	site := nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
 		config.NimbusThriftTlsPort: int64(testbed.Port(t)), config.NimbusThriftTlsServerOnly: true,
-		config.GustTlsKeystorePath: ca.Issue(t, "daemon", time.Hour), config.GustTlsTruststorePath: ca.Trust, config.NimbusThriftTlsClientTruststorePath: ca.Trust,
+		config.GustTlsKeystorePath:   ca.Issue(t, "daemon", time.Hour, nimbustest.Host),
+		config.GustTlsTruststorePath: ca.Trust, config.NimbusThriftTlsClientTruststorePath: ca.Trust,
 		config.StormPrincipalTolocal: "org.apache.storm.security.auth.X509CertPrincipalToLocal", "x509.cert.principal.to.local.regex": "^(.+)$",
 		config.NimbusAuthorizer: acl, config.NimbusAdmins: []any{"daemon"}, config.NimbusSupervisorUsers: []any{"daemon"},
 	}})

@@ -144,14 +144,27 @@ func change(m Measure, r Route, why string) Change {
 	case ByRange:
 		what = fmt.Sprintf("shares hash ranges with %d of its helper instances", r.Copies)
 	case ByKeys:
-		var keys []string
-		for _, k := range r.Keys {
-			keys = append(keys, fmt.Sprintf("%q (%.0f %%)", k.Text, 100*k.Share))
-		}
-		what = fmt.Sprintf("shares the hot keys %s with %d of its helper instances", strings.Join(keys, ", "), r.Copies)
+		what = fmt.Sprintf("shares %s with %d of its helper instances", nameKeys(r.Keys), r.Copies)
 	}
 	if m.Time != 0 {
 		why += fmt.Sprintf("; it gets %.0f tuples a second, and some wait %.0f %% of the time", m.Rate, 100*m.Busy)
 	}
 	return Change{Task: m.Task, Route: r, Why: fmt.Sprintf("task %d %s: %s", m.Task, what, why)}
+}
+
+func nameKeys(keys []Key) string {
+	var texts []string
+	for _, k := range keys {
+		texts = append(texts, fmt.Sprintf("%q (%.0f %%)", k.Text, 100*k.Share))
+	}
+	return "the hot keys " + strings.Join(texts, ", ")
+}
+
+// WithoutValues returns Why for those who may not see tuples. It has only the number and the share of the hot keys.
+func (c Change) WithoutValues() string {
+	share := 0.0
+	for _, k := range c.Route.Keys {
+		share += k.Share
+	}
+	return strings.Replace(c.Why, nameKeys(c.Route.Keys), fmt.Sprintf("its hot keys (%d, with %.0f %% of its tuples)", len(c.Route.Keys), 100*share), 1)
 }

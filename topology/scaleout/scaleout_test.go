@@ -80,3 +80,14 @@ func TestPolicyOfCopies(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeForReadersHasNoKey(t *testing.T) {
+	t.Parallel()
+	changes, err := Request{By: ByKeys}.Decide([]Measure{{Task: 4, Time: 1, Keys: []Key{{1, "ann@example.org", 0.6}, {2, "bob", 0.3}}}}, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := changes[0].WithoutValues(); !strings.HasPrefix(got, "task 4 shares its hot keys (2, with 90 % of its tuples) with 3 of") {
+		t.Errorf("readers get %s", got)
+	}
+}

@@ -204,8 +204,12 @@ func TestHelpersInASecondSite(t *testing.T) {
 	})
 	r.await(func(_, _ results) {})
 	events := command(t, eu, "events")
-	if t.Log(events); !strings.Contains(events, "it does not keep up") || !strings.Contains(events, `shares the hot keys "hot"`) {
+	t.Log(events)
+	if !strings.Contains(events, "it does not keep up") || !strings.Contains(events, "shares its hot keys (") {
 		t.Error("the events do not tell of it")
+	}
+	if strings.Contains(events, `"hot"`) {
+		t.Error("the events show the value of a key")
 	}
 
 	t.Log("the far worker dies under load: nothing that was acked is missing, also of what its copies had summed up")

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who may use the content of keyed states.
+// Who may use the content of keyed states, and see a topology's secrets.
 
 package guard
 
@@ -14,6 +14,11 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
+// AllowsSecrets reports whether the caller may see the secrets in a topology's components, and the values of its tuples.
+func (g *Guard) AllowsSecrets(ctx context.Context, t *model.Topology) bool {
+	return g.Allows(ctx, authz.ChangeTopology, g.confOf(t))
+}
+
 // AllowsStates reports whether the caller may read and replace the states of a scope. Those of a running topology belong to the users who
 // may change it. Otherwise running is nil, and they belong to their owner and the administrators.
 func (g *Guard) AllowsStates(ctx context.Context, scope relay.Scope, running *model.Topology) bool {
@@ -21,7 +26,7 @@ func (g *Guard) AllowsStates(ctx context.Context, scope relay.Scope, running *mo
 	case !g.Authorizes():
 		return true
 	case running != nil:
-		return g.Allows(ctx, authz.ChangeTopology, g.confOf(running))
+		return g.AllowsSecrets(ctx, running)
 	default:
 		return scope.Owner != "" && scope.Owner == g.User(ctx) && g.Allows(ctx, authz.SeeCluster, nil) || g.Allows(ctx, authz.Administer, nil)
 	}

@@ -137,7 +137,7 @@ func (sc *Controller) reroute(ctx context.Context, t *model.Topology, decide fun
 		return err
 	}
 	for _, c := range changes {
-		sc.Events.Add(cluster.Event{Kind: cluster.TaskCopied, Topology: t.ID, Why: t.Code.Tasks[c.Task-1] + ", " + c.Why})
+		sc.Events.Add(cluster.Event{Kind: cluster.TaskCopied, Topology: t.ID, Why: t.Code.Tasks[c.Task-1] + ", " + c.WithoutValues()})
 	}
 	return nil
 }
