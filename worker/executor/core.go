@@ -5,6 +5,7 @@ package executor
 // This file holds what every executor has: an inbox, a way out, a clock, and a place to wait.
 
 import (
+	cryptorand "crypto/rand"
 	"math"
 	"math/rand/v2"
 	"sync/atomic"
@@ -112,20 +113,21 @@ func (c *core) tuple(from *tuple.Source, values []any) *tuple.Tuple {
 	return t
 }
 
-// ids makes the random ids of trees and edges: splitmix64, with a step of its own for each executor.
-type ids struct{ state, step uint64 }
+// ids makes the ids of trees and edges. Whoever could predict them from those that he has seen could ack or fail other trees, so they
+// come from a stream cipher.
+type ids struct{ stream rand.ChaCha8 }
 
-func newIDs() ids { return ids{rand.Uint64(), rand.Uint64() | 1} }
+func newIDs() ids {
+	var seed [32]byte
+	_, _ = cryptorand.Read(seed[:]) // It never fails.
+	return ids{*rand.NewChaCha8(seed)}
+}
 
 // next is never 0, which stands for untracked.
 func (i *ids) next() int64 {
 	for {
-		i.state += i.step
-		z := i.state
-		z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-		z = (z ^ z>>27) * 0x94d049bb133111eb
-		if z ^= z >> 31; z != 0 {
-			return int64(z)
+		if id := i.stream.Uint64(); id != 0 {
+			return int64(id)
 		}
 	}
 }

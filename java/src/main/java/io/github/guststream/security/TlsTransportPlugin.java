@@ -32,6 +32,7 @@ import org.apache.storm.thrift.transport.TTransportException;
  */
 public final class TlsTransportPlugin implements ITransportPlugin {
     private static final String STORES = "nimbus.thrift.tls.client.";
+    private static final String CHECKS_NIMBUS_NAME = "gust.nimbus.tls.hostname.verification";
     private static final int HANDSHAKE_MILLIS = 30_000;
     private static final int KEPT_SESSIONS = 16;
 
@@ -53,8 +54,13 @@ public final class TlsTransportPlugin implements ITransportPlugin {
     public TTransport connect(TTransport transport, String serverHost, String asUser) throws IOException, TTransportException {
         TSocket socket = (TSocket) transport;
         try {
-            // Storm has already made the TLS connection if the port is Nimbus's.
-            TSocket encrypted = socket.getSocket() instanceof SSLSocket ? socket : encrypt(socket, serverHost);
+            TSocket encrypted = socket;
+            if (!(socket.getSocket() instanceof SSLSocket)) {
+                encrypted = encrypt(socket, serverHost);
+            } else if (!Boolean.FALSE.equals(conf.get(CHECKS_NIMBUS_NAME))) {
+                // Storm has made the TLS socket for Nimbus's port, but no handshake yet, and would accept any name.
+                handshake((SSLSocket) socket.getSocket());
+            }
             if (WorkerTokenClientCallbackHandler.findWorkerTokenInSubject(tokenType) == null) {
                 return encrypted;
             }
@@ -77,6 +83,12 @@ public final class TlsTransportPlugin implements ITransportPlugin {
         transport.open();
         Socket plain = transport.getSocket();
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(plain, host, plain.getPort(), true);
+        handshake(socket);
+        return new TSocket(socket);
+    }
+
+    /** Fails, and closes the socket, unless the server's certificate has the name for which the socket was made. */
+    private static void handshake(SSLSocket socket) throws IOException {
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
@@ -84,7 +96,6 @@ public final class TlsTransportPlugin implements ITransportPlugin {
         socket.setSoTimeout(HANDSHAKE_MILLIS);
         socket.startHandshake();
         socket.setSoTimeout(timeout);
-        return new TSocket(socket);
     }
 
     /**

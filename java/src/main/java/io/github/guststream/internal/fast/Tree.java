@@ -2,7 +2,6 @@
 
 package io.github.guststream.internal.fast;
 
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.Consumer;
@@ -49,7 +48,7 @@ final class Tree implements Held {
     }
 
     static long randomId() {
-        return ThreadLocalRandom.current().nextLong();
+        return KeyStream.next();
     }
 
     /** Takes a count, unless the tree is finished. If it were opened again, its second ack would cancel its first. */
