@@ -38,13 +38,16 @@ type advisory struct {
 	backports []versionNumbers
 }
 
+// stateClasses is the advisory whose fix does not reach the states that gust keeps, because gust's provider has its own serializer.
+const stateClasses = "CVE-2026-82436"
+
 // advisories follows the CVE records of November 2026. The last two records name only Storm 3.0, but 2.x has the code that they describe.
 func advisories() []advisory {
 	return []advisory{
 		{"CVE-2021-40865", "anyone who reaches a worker's port can run code in it", versionNumbers{2, 2, 1}, []versionNumbers{{1, 2, 4}, {2, 1, 1}}},
 		{"CVE-2026-35337", "a submitter's Kerberos credential can run code in the JVM that reads it", versionNumbers{2, 8, 6}, nil},
 		{"CVE-2026-82435", "anyone who reaches a worker's port can exhaust its memory", versionNumbers{3, 1, 0}, nil},
-		{"CVE-2026-82436", "Storm's state serializer creates objects of any class that the state store names", versionNumbers{3, 1, 0}, nil},
+		{stateClasses, "Storm's state serializer creates objects of any class that the state store names", versionNumbers{3, 1, 0}, nil},
 	}
 }
 
@@ -152,8 +155,13 @@ func judgeAdvisories(version string, dirs []string, setting string, serverDirs .
 	}
 	r, known := parseNumbers(version)
 	for _, a := range advisories() {
-		if known && a.affects(r) {
-			f.note(Warning, fmt.Sprintf("%s: %s (fixed in %d.%d.%d)", a.id, a.risk, a.fixed[0], a.fixed[1], a.fixed[2]), action)
+		if !known || !a.affects(r) {
+			continue
+		}
+		f.note(Warning, fmt.Sprintf("%s: %s (fixed in %d.%d.%d)", a.id, a.risk, a.fixed[0], a.fixed[1], a.fixed[2]), action)
+		if a.id == stateClasses {
+			f.note(Warning, "That fix covers only Storm's providers, such as that for Redis. gust's provider accepts unregistered classes on every release of Storm.",
+				"On any release, let only those who may run code in a topology change, import or restore its keyed state.")
 		}
 	}
 	for _, dir := range dirs { // Operators often replace Log4j alone, so the JAR counts and not Storm's version.

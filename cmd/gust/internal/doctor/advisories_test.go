@@ -29,6 +29,13 @@ func TestTheAdviceOnVulnerabilitiesKeepsTopologiesRunning(t *testing.T) {
 	}
 }
 
+func TestANewerStormIsNotOfferedAsTheCureForGustsProvider(t *testing.T) {
+	t.Parallel()
+	if advice := fmt.Sprint(judgeAdvisories("2.8.10", nil, "STORM_HOME")); !strings.Contains(advice, "gust's provider accepts unregistered classes on every release") {
+		t.Errorf("the advice is %s", advice)
+	}
+}
+
 func TestKnownVulnerabilities(t *testing.T) {
 	t.Parallel()
 	numbers := func(in Input) string {
