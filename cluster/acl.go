@@ -69,7 +69,8 @@ func (c Config) CheckACLs() error {
 		return fmt.Errorf("conf key %s must name the identity under which ZooKeeper knows the daemons, such as sasl:storm", config.StormZookeeperSuperACL)
 	}
 	if c.isSupervisorOnly() {
-		return fmt.Errorf("this machine's ZooKeeper login is that of %s, which serves only supervisors", config.GustZookeeperSupervisorACL)
+		return fmt.Errorf("this machine's ZooKeeper login is that of %s, which serves only supervisors; "+
+			"give the host its role with \"gust secure add-host\"", config.GustZookeeperSupervisorACL)
 	}
 	for key, id := range map[string]string{
 		config.StormZookeeperSuperACL: c.DaemonID(), config.StormZookeeperDrpcACL: c.DRPCACL, config.GustZookeeperSupervisorACL: c.SupervisorACL,

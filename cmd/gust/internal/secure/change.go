@@ -18,20 +18,16 @@ import (
 )
 
 // Create makes the authorities in dir, and the directories of the members with certificates that are valid for a number of days.
-// It never overwrites an authority. The caller closes the Cluster.
+// A host without a role gets only the keys of a supervisor. It never overwrites an authority. The caller closes the Cluster.
 func Create(dir string, members []Member, roles Roles, days int) (*Cluster, error) {
-	c := &Cluster{dir: dir, record: record{Version: recordVersion, Roles: roles}}
-	added, err := c.admit(members)
+	c := &Cluster{dir: dir, record: record{Version: supervisorVersion, Roles: roles}}
+	added, err := c.admit(members, roles)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Concat(roles.Nimbus, roles.Zookeeper, roles.DRPC) {
-		host := c.find(Host, name)
-		if host == nil {
+	for _, name := range roles.hosts() {
+		if c.find(Host, name) == nil {
 			return nil, fmt.Errorf("%.80q is not one of the hosts; add it to --hosts, so that it gets a certificate", name)
-		}
-		if host.SupervisorOnly {
-			return nil, fmt.Errorf("%s runs Nimbus, ZooKeeper or a DRPC server, so it cannot be only a supervisor", name)
 		}
 	}
 	s := &c.record.Secrets
@@ -56,8 +52,8 @@ func Create(dir string, members []Member, roles Roles, days int) (*Cluster, erro
 	return c, nil
 }
 
-// admit adds members to the record in memory.
-func (c *Cluster) admit(members []Member) (added []*member, err error) {
+// admit adds members to the record in memory. The hosts among them get the daemons' keys only if they have one of the roles.
+func (c *Cluster) admit(members []Member, roles Roles) (added []*member, err error) {
 	for _, m := range members {
 		if err := m.check(); err != nil {
 			return nil, err
@@ -68,6 +64,12 @@ func (c *Cluster) admit(members []Member) (added []*member, err error) {
 		if m.Kind == User && strings.EqualFold(m.Name, supervisorUser) {
 			return nil, fmt.Errorf("%s is the supervisors' user; choose another name", m.Name)
 		}
+		if m.SupervisorOnly && roles.has(m.Name) {
+			return nil, fmt.Errorf("%s runs a daemon that needs the daemons' keys, so it cannot be only a supervisor", m.Name)
+		}
+		if m.Kind == Host && c.SeparatesSupervisors() {
+			m.SupervisorOnly = !roles.has(m.Name)
+		}
 		if m.SupervisorOnly && c.find(User, supervisorUser) != nil {
 			return nil, fmt.Errorf("a user has the name %s, which supervisors need; revoke that user first", supervisorUser)
 		}
@@ -77,28 +79,46 @@ func (c *Cluster) admit(members []Member) (added []*member, err error) {
 	return added, nil
 }
 
-// Add gives certificates to new members, and adds hosts to the roles.
+// Add gives certificates to new members, and adds hosts to the roles. An existing host may get a further role. It keeps its
+// certificate, unless that is a supervisor's or lacks one of the given aliases.
 func (c *Cluster) Add(members []Member, roles Roles, days int) ([]Entry, error) {
-	for i, name := range roles.Zookeeper {
-		if slices.Contains(slices.Concat(c.record.Roles.Zookeeper, roles.Zookeeper[:i]), name) {
-			return nil, fmt.Errorf("%s already runs ZooKeeper", name)
+	all := c.record.Roles
+	for i, more := range roles.lists() {
+		list := all.lists()[i]
+		for _, name := range *more {
+			if containsHost(*list, name) {
+				return nil, fmt.Errorf("%s already has this role", name)
+			}
+			*list = append(*list, name)
 		}
-		host := c.find(Host, name)
-		if host == nil {
+	}
+	var fresh []Member
+	var changed []*member
+	for _, m := range members {
+		host := c.find(Host, m.Name)
+		if host == nil || !roles.has(m.Name) {
+			fresh = append(fresh, m)
 			continue
 		}
-		if host.SupervisorOnly {
-			return nil, fmt.Errorf("%s is only a supervisor, so it cannot run ZooKeeper", name)
+		if err := m.check(); err != nil {
+			return nil, err
 		}
-		members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Name == name }) // It keeps its certificate.
+		aliases := slices.DeleteFunc(slices.Clone(m.Aliases), func(alias string) bool { return slices.Contains(host.Aliases, alias) })
+		if host.SupervisorOnly {
+			host.Password = rand.Text() // Topologies could read the old one.
+		}
+		if host.SupervisorOnly || len(aliases) > 0 {
+			changed = append(changed, host)
+		}
+		host.SupervisorOnly = false
+		host.Aliases = append(host.Aliases, aliases...)
 	}
-	added, err := c.admit(members)
+	added, err := c.admit(fresh, roles)
 	if err != nil {
 		return nil, err
 	}
-	r := &c.record.Roles
-	r.Nimbus, r.Zookeeper, r.DRPC = append(r.Nimbus, roles.Nimbus...), append(r.Zookeeper, roles.Zookeeper...), append(r.DRPC, roles.DRPC...)
-	return c.issue(added, days)
+	c.record.Roles = all
+	return c.issue(append(changed, added...), days)
 }
 
 // Renew gives new keys and certificates to the named members, or to all if there are no names. The old ones stay valid until they expire.

@@ -31,7 +31,8 @@ const (
 	workersCAFile = "workers-ca.pem"
 )
 
-// The record gets the second version with its first host that is only a supervisor, which an older gust would renew as a daemon.
+// In the second version, supervisors have an identity of their own. A record of the first version gets it with its first host that is
+// only a supervisor, because all hosts then need new settings.
 const (
 	recordVersion     = 1
 	supervisorVersion = 2
@@ -69,11 +70,31 @@ type member struct {
 	Revoked time.Time `json:"revoked,omitzero"`
 }
 
-// Roles names the hosts that clients and daemons must find.
+// Roles names the hosts that need the daemons' keys. Supervisors and logviewers do not.
 type Roles struct {
 	Nimbus    []string `json:"nimbus"`
 	Zookeeper []string `json:"zookeeper"`
 	DRPC      []string `json:"drpc,omitempty"`
+	UI        []string `json:"ui,omitempty"`
+	Gateway   []string `json:"gateway,omitempty"`
+}
+
+// lists returns the hosts of each role, in a fixed order.
+func (r *Roles) lists() []*[]string {
+	return []*[]string{&r.Nimbus, &r.Zookeeper, &r.DRPC, &r.UI, &r.Gateway}
+}
+
+func (r *Roles) hosts() (all []string) {
+	for _, list := range r.lists() {
+		all = append(all, *list...)
+	}
+	return all
+}
+
+func (r *Roles) has(host string) bool { return containsHost(r.hosts(), host) }
+
+func containsHost(hosts []string, name string) bool {
+	return slices.ContainsFunc(hosts, func(host string) bool { return strings.EqualFold(host, name) })
 }
 
 // record is the content of cluster.json.
@@ -151,7 +172,7 @@ func (c *Cluster) read() error {
 }
 
 func (c *Cluster) save() error {
-	if c.hasSupervisorOnly() {
+	if c.HasSupervisorOnly() {
 		c.record.Version = supervisorVersion
 	}
 	text, err := json.MarshalIndent(c.record, "", "  ")
@@ -170,8 +191,22 @@ func (c *Cluster) current() []*member {
 	return slices.DeleteFunc(slices.Clone(c.record.Members), func(m *member) bool { return !m.Revoked.IsZero() })
 }
 
-func (c *Cluster) hasSupervisorOnly() bool {
+// HasSupervisorOnly reports whether some host is only a supervisor.
+func (c *Cluster) HasSupervisorOnly() bool {
 	return slices.ContainsFunc(c.record.Members, func(m *member) bool { return m.SupervisorOnly })
+}
+
+// SeparatesSupervisors reports whether the hosts' settings let in a host that is only a supervisor.
+func (c *Cluster) SeparatesSupervisors() bool { return c.record.Version == supervisorVersion }
+
+// WithDaemonKeys returns the hosts whose keys give all rights. A topology that runs there under the daemons' account can read them.
+func (c *Cluster) WithDaemonKeys() (hosts []string) {
+	for _, m := range c.current() {
+		if m.Kind == Host && !m.SupervisorOnly {
+			hosts = append(hosts, m.Name)
+		}
+	}
+	return hosts
 }
 
 // find ignores case, as host names and some file systems do.

@@ -129,9 +129,11 @@ func (c *Cluster) hostConf(host *member) config.Conf {
 		config.UiHttpsPort:   uiPort,
 		config.DrpcHttpsPort: drpcHTTPSPort,
 	})
-	if c.hasSupervisorOnly() {
+	if c.SeparatesSupervisors() {
 		conf[config.NimbusSupervisorUsers] = []string{daemonUser, supervisorUser}
 		conf[config.GustZookeeperSupervisorACL] = digestOf(c.zookeeperLogin(supervisorUser))
+	}
+	if c.HasSupervisorOnly() {
 		conf[config.GustWorkerActsAsOwner] = false // A supervisor's keys open the tokens of all topologies.
 	}
 	setStore(conf, "storm.zookeeper.ssl.keystore", workerStore, password)

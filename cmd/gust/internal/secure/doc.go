@@ -9,6 +9,8 @@
 // signs the daemons' certificates and the users', and only the daemons' are valid for a server. The other signs the workers'
 // certificates, which must be valid for a server too, and so must not be trusted by Nimbus's clients.
 //
+// Only the hosts that have one of the [Roles] get the daemons' keys. The others get those of a supervisor, because topologies can read them.
+//
 // A worker's certificate only opens TLS connections, and its name maps to no user. The worker then logs in with its topology's token
 // or secret.
 package secure

@@ -166,6 +166,8 @@ func (in *installation) settings(name string, own config.Conf) (config.Conf, err
 		switch {
 		case slices.Contains(own.Strings(config.GustUnenforcedKeys), key):
 			return nil, fmt.Errorf("%s in %s turns off %s; remove it from that list", config.GustUnenforcedKeys, in.ConfDir, key)
+		case key == config.GustWorkerActsAsOwner && own.Bool(config.SupervisorRunWorkerAsUser, false):
+			delete(settings, key) // Such workers can read neither the supervisor's keys nor each other's tokens.
 		case !own.Has(key) || reflect.DeepEqual(own[key], settings[key]):
 		case mayDiffer(key, own):
 			delete(settings, key)

@@ -113,10 +113,10 @@ func TestASupervisorsDirectoryHasNoSecretOfTheDaemons(t *testing.T) {
 	dir := t.TempDir()
 	_, err := Install(c.hostDir(), dir, nil)
 	testbed.Must(t, err)
-	if conf := load(t, dir); conf.Has(config.GustZookeeperSupervisorACL) || !conf.Bool(config.GustWorkerActsAsOwner, false) {
-		t.Error("a cluster without such a host has its settings")
+	if conf := load(t, dir); !conf.Bool(config.GustWorkerActsAsOwner, false) {
+		t.Error("in a cluster without such a host, workers lack their owners' rights")
 	}
-	_, err = c.Add([]Member{{Kind: Host, Name: "w1", SupervisorOnly: true}}, Roles{}, 30)
+	_, err = c.Add([]Member{{Kind: Host, Name: "w1"}}, Roles{}, 30)
 	testbed.Must(t, err, c.read())
 	for path, content := range snapshot(t, c.DirOf(Host, "w1")) {
 		if strings.Contains(content, c.record.Secrets.Zookeeper) {
@@ -134,6 +134,40 @@ func TestASupervisorsDirectoryHasNoSecretOfTheDaemons(t *testing.T) {
 	}
 	if _, err := Create(t.TempDir(), []Member{{Kind: Host, Name: "n1.example.com", SupervisorOnly: true}}, roles(), 30); err == nil {
 		t.Error("the host of Nimbus is only a supervisor")
+	}
+}
+
+func TestAnEarlierAuthorityAddsHostsThatItsDaemonsLetIn(t *testing.T) {
+	t.Parallel()
+	c := create(t)
+	c.record.Version = recordVersion
+	_, err := c.Add([]Member{{Kind: Host, Name: "w1"}}, Roles{}, 30)
+	testbed.Must(t, err)
+	if got := c.WithDaemonKeys(); !slices.Contains(got, "w1") || c.SeparatesSupervisors() {
+		t.Errorf("the daemons know no supervisors' login, and %v have their keys", got)
+	}
+	_, err = c.Add([]Member{{Kind: Host, Name: "w2", SupervisorOnly: true}}, Roles{}, 30)
+	testbed.Must(t, err)
+	_, err = c.Add([]Member{{Kind: Host, Name: "w3"}}, Roles{}, 30)
+	testbed.Must(t, err)
+	if got := c.WithDaemonKeys(); !slices.Equal(got, []string{"n1.example.com", "w1"}) {
+		t.Errorf("%v have the daemons' keys", got)
+	}
+}
+
+func TestWorkersKeepTheirOwnersRightsOnlyIfTheyRunAsThem(t *testing.T) {
+	t.Parallel()
+	c := create(t)
+	_, err := c.Add([]Member{{Kind: Host, Name: "w1"}}, Roles{}, 30)
+	testbed.Must(t, err)
+	for own, want := range map[string]bool{"": false, "supervisor.run.worker.as.user: true": true} {
+		dir := t.TempDir()
+		testbed.Must(t, os.WriteFile(filepath.Join(dir, stormYAML), []byte(own), 0o600))
+		_, err := Install(c.hostDir(), dir, nil)
+		testbed.Must(t, err)
+		if got := load(t, dir).Bool(config.GustWorkerActsAsOwner, !want); got != want {
+			t.Errorf("with %q, workers act as their owners: %v", own, got)
+		}
 	}
 }
 
@@ -267,7 +301,7 @@ func TestAnAuthorityIsNeverOverwrittenOrHalfRead(t *testing.T) {
 	}
 	record := []byte(before[c.path(recordFile)])
 	for name, damaged := range map[string][]byte{
-		"cut off": record[:len(record)/2], "newer": bytes.Replace(record, []byte(`"version": 1`), []byte(`"version": 3`), 1),
+		"cut off": record[:len(record)/2], "newer": bytes.Replace(record, []byte(`"version": 2`), []byte(`"version": 3`), 1),
 		"flipped": bytes.Replace(record, []byte(`"metrics"`), []byte(`"metricr"`), 1), "path": bytes.Replace(record, []byte(`"ann"`), []byte(`"../a"`), 1),
 	} {
 		testbed.Must(t, os.WriteFile(c.path(recordFile), damaged, 0o600))

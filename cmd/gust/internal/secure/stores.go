@@ -26,6 +26,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/identity/certs"
 	"github.com/gust-stream/gust/internal/identity/keystore"
+	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 )
 
@@ -47,7 +48,7 @@ const (
 	// daemonUser is the common name of every host's certificate, so that a new host changes no other host's conf.
 	daemonUser = "gust-daemon"
 	// supervisorUser takes its place for a host that runs only a supervisor.
-	supervisorUser = "gust-supervisor"
+	supervisorUser = thriftauth.SupervisorName
 	// workerName has a space, which userPattern does not match.
 	workerName  = workerauth.CommonName
 	userPattern = "^([^ ]+)$"

@@ -37,6 +37,8 @@ type secureFlags struct {
 	command.Settings
 	dir  string
 	days int
+	// exposed are the hosts that the output names for having the daemons' keys.
+	exposed []string
 }
 
 // The steps that follow a change.
@@ -76,7 +78,11 @@ func (f *secureFlags) change(cmd *cobra.Command, do func(*secure.Cluster) ([]sec
 
 func (f *secureFlags) print(cmd *cobra.Command, entries []secure.Entry, steps []string) error {
 	if f.JSON {
-		return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"certificates": entries, "nextSteps": append([]string{}, steps...)})
+		report := map[string]any{"certificates": entries, "nextSteps": append([]string{}, steps...)}
+		if len(f.exposed) > 0 {
+			report["hostsWithDaemonKeys"] = f.exposed
+		}
+		return termtext.PrintJSON(cmd.OutOrStdout(), report)
 	}
 	lines := termtext.Table("KIND\tNAME\tEXPIRES\tSTATUS\tDIRECTORY", entries, func(e *secure.Entry) []string {
 		kind, status := string(e.Kind), termtext.Plural(int(time.Until(e.Expires).Round(time.Hour).Hours()/24), "day")+" left"
@@ -93,6 +99,11 @@ func (f *secureFlags) print(cmd *cobra.Command, entries []secure.Entry, steps []
 		}
 		return []string{kind, e.Name, e.Expires.Format(time.DateOnly), status, e.Dir}
 	})
+	if len(f.exposed) > 0 {
+		lines = append(lines, "", "These hosts have the daemons' keys: "+strings.Join(f.exposed, ", "),
+			"A topology that runs on one of them can read those keys, and then act as Nimbus and as every user.",
+			"Run no supervisor there, or run its workers as their owners; see docs/operate/security.md.")
+	}
 	if len(steps) > 0 {
 		lines = append(lines, "", "Next steps:")
 	}
@@ -139,6 +150,9 @@ func newSecureInit() *cobra.Command {
 with its certificates and configuration. It never overwrites an authority, and only you can read the
 files. Name each host as the other hosts and the users reach it.
 
+Only the hosts that run Nimbus, ZooKeeper, DRPC, the UI or a gateway get the daemons' keys, so name
+them with the flags. All other hosts can run only a supervisor and a logviewer.
+
 Admins may do everything. Other users may submit topologies, and see and control only their own.`,
 		Example: "  gust secure init --hosts nimbus1,worker1,worker2 --admins ada --users ann,bob\n" +
 			"  gust secure init --hosts n1,n2,w1 --nimbus n1,n2 --alias n1=storm.example.com --admins ada --dir /safe/gust",
@@ -169,9 +183,10 @@ Admins may do everything. Other users may submit topologies, and see and control
 			if err != nil {
 				return err
 			}
+			f.exposed = cluster.WithDaemonKeys()
 			return errors.Join(f.print(cmd, cluster.List(), []string{
 				stepHosts,
-				fmt.Sprintf("Start ZooKeeper on %s, Nimbus on %s, and the other daemons where you want them.",
+				fmt.Sprintf("Start ZooKeeper on %s, Nimbus on %s, and supervisors and logviewers on any host. The other daemons need a host with the daemons' keys.",
 					strings.Join(roles.Zookeeper, ", "), strings.Join(roles.Nimbus, ", ")),
 				stepUsers,
 				fmt.Sprintf("Keep %s off the cluster's hosts, and back it up. You need it to add hosts and users and to renew certificates.", f.dir),
@@ -183,7 +198,9 @@ Admins may do everything. Other users may submit topologies, and see and control
 	flags.StringSliceVar(&roles.Nimbus, "nimbus", nil, "the hosts that run Nimbus (default the first host)")
 	flags.StringSliceVar(&roles.Zookeeper, "zookeeper", nil, "the hosts that run ZooKeeper (default the first Nimbus host)")
 	flags.StringSliceVar(&roles.DRPC, "drpc", nil, "the hosts that run a DRPC server")
-	flags.StringSliceVar(&supervisors, "supervisor-only", nil, "the hosts whose keys are to give only the rights of a supervisor")
+	flags.StringSliceVar(&roles.UI, "ui", nil, "the hosts that run the UI")
+	flags.StringSliceVar(&roles.Gateway, "gateway", nil, "the hosts that run a gateway")
+	flags.StringSliceVar(&supervisors, "supervisor-only", nil, "hosts that must have no role, and so get only the rights of a supervisor")
 	flags.StringArrayVar(&aliases, "alias", nil, aliasUsage)
 	flags.StringSliceVar(&admins, "admins", nil, "users who may do everything")
 	flags.StringSliceVar(&users, "users", nil, "users who may run their own topologies")
@@ -193,11 +210,25 @@ Admins may do everything. Other users may submit topologies, and see and control
 func newSecureAddHost() *cobra.Command {
 	var f secureFlags
 	var aliases []string
-	var nimbus, drpc, zookeeper, supervisorOnly bool
+	var supervisorOnly bool
+	var roles secure.Roles
+	roleFlags := []struct {
+		name, usage string
+		hosts       *[]string
+		given       bool
+	}{
+		{name: "nimbus", usage: "add the hosts to nimbus.seeds", hosts: &roles.Nimbus},
+		{name: "drpc", usage: "add the hosts to drpc.servers", hosts: &roles.DRPC},
+		{name: "zookeeper", usage: "add the hosts to storm.zookeeper.servers", hosts: &roles.Zookeeper},
+		{name: "ui", usage: "let the hosts run the UI", hosts: &roles.UI},
+		{name: "gateway", usage: "let the hosts run a gateway", hosts: &roles.Gateway},
+	}
 	cmd := &cobra.Command{
-		Use:     "add-host HOST...",
-		Short:   "Create the directory of a further host",
-		Long:    "Creates a host's certificates and configuration. Unless it runs Nimbus, ZooKeeper or a DRPC server, the other hosts need no change.",
+		Use:   "add-host HOST...",
+		Short: "Create the directory of a further host, or give a host a further role",
+		Long: `Creates a host's certificates and configuration. With the flag of a role, the host gets the daemons'
+keys, and may exist already. Without one, it can run only a supervisor and a logviewer. The command
+says whether the other hosts need a change.`,
 		Example: "  gust secure add-host worker3 worker4\n  gust secure add-host nimbus2 --nimbus --alias nimbus2=10.0.0.12",
 		Args:    command.Usage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -205,41 +236,50 @@ func newSecureAddHost() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			roles, steps := secure.Roles{}, []string{stepHosts}
-			if nimbus {
-				roles.Nimbus = args
+			for i := range members {
+				members[i].SupervisorOnly = supervisorOnly
 			}
-			if drpc {
-				roles.DRPC = args
-			}
-			if zookeeper {
-				roles.Zookeeper = args
-				steps = []string{stepAll, "Change to the ensemble as docs/operate/zookeeper.md describes."}
-			}
-			if nimbus || drpc {
-				steps = []string{stepAll, "Restart the daemons, and have the users install their directories again, so that all know the new host."}
-			}
-			if supervisorOnly {
-				for i := range members {
-					members[i].SupervisorOnly = true
+			for _, role := range roleFlags {
+				if role.given {
+					*role.hosts = args
 				}
-				steps = []string{stepAll, "If this is the first such host, restart ZooKeeper and the other daemons before you start it."}
 			}
-			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) {
-				entries, err := c.Add(members, roles, f.days)
+			return f.change(cmd, func(c *secure.Cluster) (entries []secure.Entry, steps []string, err error) {
+				entries, steps, err = addHosts(c, members, roles, f.days)
+				f.exposed = c.WithDaemonKeys()
 				return entries, steps, err
 			})
 		},
 	}
 	cmd.Flags().StringArrayVar(&aliases, "alias", nil, aliasUsage)
-	cmd.Flags().BoolVar(&nimbus, "nimbus", false, "add the hosts to nimbus.seeds")
-	cmd.Flags().BoolVar(&drpc, "drpc", false, "add the hosts to drpc.servers")
-	cmd.Flags().BoolVar(&zookeeper, "zookeeper", false, "add the hosts, which may exist already, to storm.zookeeper.servers")
-	cmd.Flags().BoolVar(&supervisorOnly, "supervisor-only", false, "give the hosts' keys only the rights of a supervisor")
-	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "nimbus")
-	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "drpc")
-	cmd.MarkFlagsMutuallyExclusive("supervisor-only", "zookeeper")
+	cmd.Flags().BoolVar(&supervisorOnly, "supervisor-only", false, "give the hosts' keys only the rights of a supervisor, also in a cluster that has no such host yet")
+	for i, role := range roleFlags {
+		cmd.Flags().BoolVar(&roleFlags[i].given, role.name, false, role.usage)
+		cmd.MarkFlagsMutuallyExclusive("supervisor-only", role.name)
+	}
 	return f.register(cmd, true)
+}
+
+// addHosts also returns the steps that follow.
+func addHosts(c *secure.Cluster, hosts []secure.Member, roles secure.Roles, days int) (entries []secure.Entry, steps []string, err error) {
+	separated := c.SeparatesSupervisors()
+	hadSupervisorOnly := c.HasSupervisorOnly()
+	entries, err = c.Add(hosts, roles, days)
+	switch {
+	case len(roles.Nimbus)+len(roles.DRPC) > 0:
+		steps = []string{stepAll, "Restart the daemons, and have the users install their directories again, so that all know the new host."}
+	case len(roles.Zookeeper) > 0:
+		steps = []string{stepAll, "Change to the ensemble as docs/operate/zookeeper.md describes."}
+	case len(roles.UI)+len(roles.Gateway) > 0:
+		steps = []string{stepHosts, "Start or restart the daemons of these hosts."}
+	case c.SeparatesSupervisors() && !separated:
+		steps = []string{stepAll, "Restart ZooKeeper and the other daemons before you start the new host."}
+	case c.HasSupervisorOnly() && !hadSupervisorOnly:
+		steps = []string{stepAll, "Restart Nimbus, so that workers' tokens, which a supervisor can read, no longer have the rights of their owners."}
+	default:
+		steps = []string{stepHosts}
+	}
+	return entries, steps, err
 }
 
 func newSecureAddUser() *cobra.Command {
@@ -323,7 +363,10 @@ func newSecureList() *cobra.Command {
 		Example: "  gust secure ls\n  gust secure ls --json | jq -r '.certificates[] | [.expires, .name] | @tsv' | sort",
 		Args:    command.Usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) { return c.List(), nil, nil })
+			return f.change(cmd, func(c *secure.Cluster) ([]secure.Entry, []string, error) {
+				f.exposed = c.WithDaemonKeys()
+				return c.List(), nil, nil
+			})
 		},
 	}, false)
 }
