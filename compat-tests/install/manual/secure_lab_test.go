@@ -68,7 +68,8 @@ func newMachines(t *testing.T, dir string, names ...string) map[string]*machine 
 		id := strconv.Itoa(m.uid)
 		m.account = []string{
 			"setpriv", "--reuid", id, "--regid", id, "--clear-groups",
-			"env", "-i", "HOME=" + m.home, "TMPDIR=" + m.home, "PATH=" + dir + "/gust/bin:/usr/bin:/bin", "STORM_CONF_DIR=" + m.home + "/.storm",
+			"env", "-i", "HOME=" + m.home, "TMPDIR=" + m.home, "PATH=" + dir + "/gust/bin:" + javaDir(t) + ":/usr/bin:/bin",
+			"STORM_CONF_DIR=" + m.home + "/.storm",
 		}
 		passwd += fmt.Sprintf("%s:x:%s:%[2]s::%s:/bin/sh\n", name, id, m.home)
 		hosts, machines[name] = hosts+m.address+" "+name+"\n", m
@@ -220,4 +221,14 @@ func withinMinutes(t *testing.T, n time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), n*time.Minute)
 	t.Cleanup(cancel)
 	return ctx
+}
+
+// javaDir returns the directory of the test's own java, because the system's may be too old for Storm.
+func javaDir(t *testing.T) string {
+	t.Helper()
+	java, err := exec.LookPath("java")
+	testbed.Must(t, err)
+	java, err = filepath.EvalSymlinks(java)
+	testbed.Must(t, err)
+	return filepath.Dir(java)
 }
