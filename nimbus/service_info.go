@@ -94,22 +94,14 @@ func (n *Nimbus) GetUserTopology(ctx context.Context, id string) (*storm.StormTo
 		return nil, err
 	}
 	if t.MultiSite == nil {
-		return n.shownCode(ctx, t, t.Code.User), nil
+		return n.guard.ShownCode(ctx, t, t.Code.User), nil
 	}
 	user := *t.Code.User
 	user.Spouts = maps.Clone(user.Spouts)
 	delete(user.Spouts, topology.BorderID)
 	user.Bolts = maps.Clone(user.Bolts)
 	maps.DeleteFunc(user.Bolts, func(id string, _ *storm.Bolt) bool { return topology.AtGateway(id) })
-	return n.shownCode(ctx, t, &user), nil
-}
-
-// shownCode returns code without its secrets, unless the caller may change the topology.
-func (n *Nimbus) shownCode(ctx context.Context, t *model.Topology, code *storm.StormTopology) *storm.StormTopology {
-	if code == nil || n.guard.AllowsSecrets(ctx, t) {
-		return code
-	}
-	return topology.Redact(code)
+	return n.guard.ShownCode(ctx, t, &user), nil
 }
 
 // GetTopology returns a topology with the system's components.
@@ -125,7 +117,7 @@ func (n *Nimbus) GetTopology(ctx context.Context, id string) (*storm.StormTopolo
 	if err != nil {
 		return nil, err
 	}
-	return n.shownCode(ctx, t, system), nil
+	return n.guard.ShownCode(ctx, t, system), nil
 }
 
 // GetTopologyHistory returns the ids of the running and the killed topologies whose logs a user may read. An empty name stands for

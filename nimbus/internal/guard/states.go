@@ -12,11 +12,16 @@ import (
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
-// AllowsSecrets reports whether the caller may see the secrets in a topology's components, and the values of its tuples.
-func (g *Guard) AllowsSecrets(ctx context.Context, t *model.Topology) bool {
-	return g.Allows(ctx, authz.ChangeTopology, g.confOf(t))
+// ShownCode returns the code of t without its secrets, unless the caller may change t.
+func (g *Guard) ShownCode(ctx context.Context, t *model.Topology, code *storm.StormTopology) *storm.StormTopology {
+	if code == nil || g.Allows(ctx, authz.ChangeTopology, g.confOf(t)) {
+		return code
+	}
+	return topology.Redact(code)
 }
 
 // AllowsStates reports whether the caller may read and replace the states of a scope. Those of a running topology belong to the users who
@@ -26,7 +31,7 @@ func (g *Guard) AllowsStates(ctx context.Context, scope relay.Scope, running *mo
 	case !g.Authorizes():
 		return true
 	case running != nil:
-		return g.AllowsSecrets(ctx, running)
+		return g.Allows(ctx, authz.ChangeTopology, g.confOf(running))
 	default:
 		return scope.Owner != "" && scope.Owner == g.User(ctx) && g.Allows(ctx, authz.SeeCluster, nil) || g.Allows(ctx, authz.Administer, nil)
 	}
