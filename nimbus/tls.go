@@ -71,12 +71,12 @@ func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
 	return p, thriftauth.Serve(conf, thriftauth.NimbusTLS, p.tokens.OrNil(), p.tls)
 }
 
-// refused returns the addresses that either port has refused in the last minute.
-func (n *Nimbus) refused() []netip.Addr {
-	if n.tls == nil {
-		return n.server.Refused()
+// refusedBy returns the addresses that either port has refused in the last minute. secure may be nil.
+func refusedBy(plain, secure *rpc.Server) []netip.Addr {
+	if secure == nil {
+		return plain.Refused()
 	}
-	return append(n.server.Refused(), n.tls.Refused()...)
+	return append(plain.Refused(), secure.Refused()...)
 }
 
 // tlsOnly reports whether the non-TLS port stays closed.

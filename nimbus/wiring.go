@@ -6,6 +6,7 @@ package nimbus
 
 import (
 	"context"
+	"net/netip"
 	"path/filepath"
 	"time"
 
@@ -167,7 +168,7 @@ func (n *Nimbus) connectParts() {
 	}
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
-		Refused:   n.refused,
+		Refused:   func() []netip.Addr { return refusedBy(n.server, n.tls) },
 		StepAside: n.election.StepAside,
 		Model:     n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
 		Drains: n.drain, Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now, Self: self,

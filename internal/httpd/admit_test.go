@@ -32,7 +32,11 @@ func request(t *testing.T, url, headers string) *http.Request {
 func TestWhomAServerAnswers(t *testing.T) {
 	t.Parallel()
 	own, _ := os.Hostname()
-	const inside, outside, browser = "203.0.113.5:1", "198.51.100.5:1", "User-Agent: Mozilla/5.0"
+	const (
+		inside  = "203.0.113.5:1"
+		outside = "198.51.100.5:1"
+		browser = "User-Agent: Mozilla/5.0"
+	)
 	for _, c := range []struct {
 		peer, url, headers string
 		login              bool

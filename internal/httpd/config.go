@@ -130,7 +130,8 @@ func readTLS(conf config.Conf, k keys) (*tls.Config, error) {
 	var authority keystore.File
 	need := conf.Bool(k.need, false)
 	if need || conf.Bool(k.want, false) {
-		if authority = (keystore.File{Path: conf.String(k.trust, ""), Password: conf.String(k.opener, "")}); authority.Path == "" {
+		authority = keystore.File{Path: conf.String(k.trust, ""), Password: conf.String(k.opener, "")}
+		if authority.Path == "" {
 			return nil, fmt.Errorf("certificates of clients need %s", k.trust)
 		}
 	}

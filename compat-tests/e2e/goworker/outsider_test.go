@@ -32,7 +32,10 @@ import (
 )
 
 const (
-	federationPort, streamsPort, statesPort, drpcHTTPPort = 6629, 6630, 6631, 3774
+	federationPort = 6629
+	streamsPort    = 6630
+	statesPort     = 6631
+	drpcHTTPPort   = 3774
 	// closesWithin is shorter than any listener waits for a silent client, so only the check closes a connection that soon.
 	closesWithin = 8 * time.Second
 )
@@ -155,7 +158,9 @@ func TestAnOutsiderGetsNothingFromAnyPort(t *testing.T) {
 		f.submit(conf)
 		f.goesOn()
 		const daemonsOfHub = 10 // ZooKeeper, Nimbus, the page, the logviewer, and three each of DRPC and the gateway
-		if hub, one := f.openPorts("hub"), f.openPorts("one"); len(hub) < daemonsOfHub || !slices.Contains(one, slot) {
+		hub := f.openPorts("hub")
+		one := f.openPorts("one")
+		if len(hub) < daemonsOfHub || !slices.Contains(one, slot) {
 			t.Fatalf("some ports are not open: %v and %v", hub, one)
 		}
 		f.givesNothing("hub")

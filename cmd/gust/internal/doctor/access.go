@@ -85,7 +85,7 @@ func soleAddress(hosts []string) string {
 		}
 		addresses = append(addresses, host)
 	}
-	if addresses = slices.Compact(addresses); len(addresses) == 1 {
+	if len(slices.Compact(addresses)) == 1 {
 		return addresses[0]
 	}
 	return ""

@@ -67,8 +67,8 @@ func OpenPorts(conf config.Conf, daemons config.Daemon, bind string) []OpenPort 
 
 // openMetrics finds the metrics ports that other hosts can read without a token.
 func openMetrics(conf config.Conf, daemons config.Daemon) (open []OpenPort) {
-	if trust.IsLoopback(conf.String(config.GustMetricsHost, "127.0.0.1")) || conf.String(config.GustMetricsBearerFile, "") != "" ||
-		conf.String(config.UiFilter, "") != "" && !conf.Bool(config.GustMetricsOpen, false) {
+	isClosed := conf.String(config.UiFilter, "") != "" && !conf.Bool(config.GustMetricsOpen, false)
+	if isClosed || trust.IsLoopback(conf.String(config.GustMetricsHost, "127.0.0.1")) || conf.String(config.GustMetricsBearerFile, "") != "" {
 		return nil
 	}
 	for _, name := range DaemonNames() {

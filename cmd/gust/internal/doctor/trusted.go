@@ -34,7 +34,8 @@ func TrustedLine(ctx context.Context, hosts []string) string {
 	var all []netip.Addr
 	var unknown []string
 	for host, addresses := range resolve(ctx, hosts) {
-		if all = append(all, addresses...); len(addresses) == 0 {
+		all = append(all, addresses...)
+		if len(addresses) == 0 {
 			unknown = append(unknown, host)
 		}
 	}
