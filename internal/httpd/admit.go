@@ -75,7 +75,9 @@ func (a *admission) refusal(r *http.Request) string {
 	}
 	// A web page can make its own name lead to this server. With TLS, the browser would notice that.
 	needsName := !hasLogin || a.onLoopback
-	if !needsName || r.TLS != nil || !mayBeBrowser(r) {
+	isNameless := a.onLoopback && r.UserAgent() == "" // On loopback, hardly any script uses a foreign name, so only one that names itself may.
+	isSuspect := isNameless || mayBeBrowser(r)
+	if !needsName || r.TLS != nil || !isSuspect {
 		return ""
 	}
 	if name := (&url.URL{Host: r.Host}).Hostname(); !a.goesBy(name, local) {

@@ -99,7 +99,7 @@ func TestHostileRequests(t *testing.T) {
 		{"random bytes", "\x00" + string(noise) + "\r\n\r\n", "400"},
 		{"a header without end", head + "X: " + strings.Repeat("x", 16<<10), "431"},
 		{"2 GiB announced, and not waited for", head + "Content-Length: 2147483648\r\n\r\n", "200"},
-		{"another's name for loopback", line + "Host: other.example:8080\r\nUser-Agent: Mozilla/5.0\r\nConnection: close\r\n\r\n", "403"},
+		{"another's name for loopback", line + "Host: other.example:8080\r\nConnection: close\r\n\r\n", "403"},
 	} {
 		if got := b.ended(b.send(c.text)); !strings.HasPrefix(got, "HTTP/1.1 "+c.status) {
 			t.Errorf("%s: %.200q", c.name, got)
