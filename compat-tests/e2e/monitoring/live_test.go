@@ -273,6 +273,7 @@ func TestADaemonRunsWithoutItsDefaultPortOfMetrics(t *testing.T) {
 		p, err := testbed.Start(testbed.Command{Name: "logviewer", Log: filepath.Join(dir, "log"), Dir: dir, Argv: append([]string{
 			"unshare", "--net", "sh", "-c", `ip address add 192.0.2.1/32 dev lo && exec "$@"`, "sh",
 			gust, "logviewer", "-c", "storm.log.dir=" + dir, "-c", "storm.local.dir=" + dir, "-c", "storm.local.hostname=localhost",
+			"-c", "gust.trusted.networks=192.0.2.1",
 		}, more...)})
 		testbed.Must(t, err)
 		t.Cleanup(p.Stop)

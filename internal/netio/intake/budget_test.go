@@ -26,7 +26,7 @@ func send(ctx context.Context, b *intake.Budget, steps int, rest time.Duration) 
 		if err := c.Take(ctx, 10); err != nil {
 			return err
 		}
-		time.Sleep(time.Millisecond)
+		synctest.Sleep(time.Millisecond)
 	}
 	select {
 	case <-ctx.Done():
@@ -45,7 +45,7 @@ func TestACrowdOfStalledPeersDelaysAnotherOnlyOnce(t *testing.T) {
 		for range 1000 {
 			crowd.Go(func() { _ = send(ctx, b, 3, time.Hour) })
 		}
-		time.Sleep(time.Second)
+		synctest.Sleep(time.Second)
 		if used := b.Used(); used > 130 {
 			t.Errorf("%d bytes are used, which is more than the budget and one message", used)
 		}
@@ -89,7 +89,7 @@ func TestOnlyAsManyStalledPeersAreAbortedAsNeeded(t *testing.T) {
 					aborted.Add(1)
 				}
 			})
-			time.Sleep(time.Minute)
+			synctest.Sleep(time.Minute)
 		}
 		if n := aborted.Load(); n != 0 {
 			t.Errorf("%d were aborted while nobody waited", n)

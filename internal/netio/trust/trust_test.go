@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
@@ -79,7 +78,7 @@ func TestRefusalsAreLoggedAtALimitedRateAndForgotten(t *testing.T) {
 		if logs.Len() != logBurst || len(gate.Refused()) != maxRemembered {
 			t.Errorf("10,000 hosts have caused %d lines and %d entries", logs.Len(), len(gate.Refused()))
 		}
-		time.Sleep(2 * remembered)
+		synctest.Sleep(2 * remembered)
 		if got := gate.Refused(); len(got) > 0 {
 			t.Errorf("%d old refusals are remembered", len(got))
 		}

@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -62,7 +63,7 @@ func TestTheLineHasTheMachinesOfARunningCluster(t *testing.T) {
 	for _, conf := range []string{"nimbus.seeds: [203.0.113.1]", "nimbus.seeds: [localhost]"} {
 		refusal := cluster.checkAccess(t.Context(), inputOf(t, conf), 25)[0]
 		want(t, refusal, Blocks, `"203.0.113.7"`)
-		line := refusal.Action[strings.Index(refusal.Action, config.GustTrustedNetworks+": ["):]
+		line := regexp.MustCompile(config.GustTrustedNetworks + `: \[.*`).FindString(refusal.Action)
 		findings := cluster.checkAccess(t.Context(), inputOf(t, conf+"\n"+line), 25)
 		if report := NewReport(findings); report.Verdict != Works {
 			t.Errorf("with %s: %+v", line, findings)
