@@ -26,7 +26,7 @@ func send(ctx context.Context, b *intake.Budget, steps int, rest time.Duration) 
 		if err := c.Take(ctx, 10); err != nil {
 			return err
 		}
-		synctest.Sleep(time.Millisecond)
+		<-time.After(time.Millisecond)
 	}
 	select {
 	case <-ctx.Done():
@@ -45,7 +45,7 @@ func TestACrowdOfStalledPeersDelaysAnotherOnlyOnce(t *testing.T) {
 		for range 1000 {
 			crowd.Go(func() { _ = send(ctx, b, 3, time.Hour) })
 		}
-		synctest.Sleep(time.Second)
+		<-time.After(time.Second)
 		if used := b.Used(); used > 130 {
 			t.Errorf("%d bytes are used, which is more than the budget and one message", used)
 		}
@@ -89,7 +89,7 @@ func TestOnlyAsManyStalledPeersAreAbortedAsNeeded(t *testing.T) {
 					aborted.Add(1)
 				}
 			})
-			synctest.Sleep(time.Minute)
+			<-time.After(time.Minute)
 		}
 		if n := aborted.Load(); n != 0 {
 			t.Errorf("%d were aborted while nobody waited", n)
