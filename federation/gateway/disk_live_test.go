@@ -66,7 +66,6 @@ func TestAnActiveGatewayWithASickDiskLeavesTheSiteToItsStandby(t *testing.T) {
 			first.start(t, func(cfg *Config) {
 				cfg.Election = ElectionConfig{Hosts: []string{hostA, hostB}, Host: hostA, Timeout: maxElectionTimeout}
 				cfg.Bind = hostA
-				cfg.PeerBind = hostA
 				cfg.Dir = filepath.Join(disk.Dir, "gateway")
 				cfg.Streams.Listen = hostA + ":0"
 				cfg.Streams.Dir = filepath.Join(disk.Dir, "streams")

@@ -192,7 +192,7 @@ func (c *candidate) open(ctx context.Context) (_ net.Listener, err error) {
 	}
 	c.self = sitestore.GatewayID{Host: c.cfg.Election.Host, Disk: c.disk.ID}
 	// A standby should fail now, and not at the fail-over, if it cannot open the port for peers.
-	trial, err := listen(ctx, config.GustFederationPort, c.cfg.PeerBind, c.cfg.Port)
+	trial, err := listen(ctx, config.GustFederationPort, c.cfg.peerBind(), c.cfg.Port)
 	if err != nil {
 		return nil, err
 	}

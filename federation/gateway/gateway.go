@@ -57,9 +57,9 @@ type Config struct {
 	Hostname string
 	// Bind is the address on which the ports for this site listen, or "" for every interface.
 	Bind string
-	// PeerBind and Port are where the gateway listens for other sites.
-	PeerBind string
-	Port     int
+	// Port is the port for other sites. With IsOpenToPeers, it listens on every interface although the site keeps to loopback.
+	Port          int
+	IsOpenToPeers bool
 	// Trusted has the other hosts that may use the ports for workers without a login.
 	Trusted trust.Networks
 	// Dir holds the outbound tuple buffers, each of which is limited to Buffer bytes.
@@ -108,7 +108,6 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		Balance:      contracts,
 		Site:         site,
 		Bind:         bind,
-		PeerBind:     bind,
 		Trusted:      config.TrustedNetworks(conf),
 		Port:         int(conf.Int(config.GustFederationPort, 0)),
 		Dir:          filepath.Join(config.LocalDir(conf, stormHome), "gateway"),
@@ -284,6 +283,14 @@ func (g *Gateway) serveOrStandBy(ctx context.Context) error {
 	return g.underOwnIdentity(ctx, g.serve)
 }
 
+// peerBind returns the address of the port for other sites.
+func (cfg Config) peerBind() string {
+	if cfg.IsOpenToPeers {
+		return ""
+	}
+	return cfg.Bind
+}
+
 // listen opens the port that a conf key names.
 func listen(ctx context.Context, key, host string, port int) (net.Listener, error) {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
@@ -298,7 +305,7 @@ func (g *Gateway) serve(ctx context.Context) error {
 	if err := g.readPeers(ctx); err != nil {
 		return err
 	}
-	ln, err := listen(ctx, config.GustFederationPort, g.cfg.PeerBind, g.cfg.Port)
+	ln, err := listen(ctx, config.GustFederationPort, g.cfg.peerBind(), g.cfg.Port)
 	if err != nil {
 		return err
 	}

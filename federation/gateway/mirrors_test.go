@@ -156,7 +156,6 @@ func TestAStandbyHasTheRowsOfAStreamWhoseSyncHasFailed(t *testing.T) {
 	d.active.start(t, func(cfg *Config) {
 		cfg.Election = ElectionConfig{Hosts: []string{hostA, hostB}, Host: hostA, Timeout: maxElectionTimeout}
 		cfg.Bind = hostA
-		cfg.PeerBind = hostA
 		cfg.Streams.Listen = hostA + ":0"
 		cfg.Streams.Dir = filepath.Join(disk.Dir, "streams")
 	})

@@ -306,11 +306,11 @@ func (cfg Config) ownHosts() []string {
 	if len(cfg.Election.Hosts) > 0 {
 		return cfg.Election.Hosts
 	}
-	if bound := net.ParseIP(cfg.PeerBind); bound != nil && !bound.IsUnspecified() {
-		return []string{cfg.PeerBind}
+	if bound := net.ParseIP(cfg.peerBind()); bound != nil && !bound.IsUnspecified() {
+		return []string{cfg.Bind}
 	}
-	host, _ := os.Hostname()      // An operator can give the address instead.
-	if cfg.PeerBind != cfg.Bind { // The site keeps to loopback, and other sites do not reach it by that name.
+	host, _ := os.Hostname() // An operator can give the address instead.
+	if cfg.IsOpenToPeers {   // The site keeps to loopback, and other sites do not reach it by that name.
 		return []string{host}
 	}
 	return []string{cmp.Or(cfg.Streams.Host, host)}

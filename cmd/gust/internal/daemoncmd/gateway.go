@@ -75,9 +75,8 @@ func PrepareGateway(conf config.Conf, sources config.Sources, bind, flag string,
 	if err != nil {
 		return nil, err
 	}
-	if !hasOnlyLocalPeers(cfg.Site) { // Sites log in with certificates, and one that joins by an invitation is in no configuration.
-		cfg.PeerBind = flag
-	}
+	// Sites log in with certificates, and one that joins by an invitation is in no configuration.
+	cfg.IsOpenToPeers = bind != flag && !hasOnlyLocalPeers(cfg.Site)
 	identity, err := sites.LoadIdentity(cfg.Site)
 	if err != nil {
 		return nil, err
