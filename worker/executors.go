@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -48,6 +49,8 @@ type node struct {
 	member *member
 	// dropped counts the tuples that were dropped while their worker was away.
 	dropped executor.Tally
+	// kept counts the bytes that all links keep for such workers.
+	kept atomic.Int64
 	// executors are those of now.
 	executors []Executor
 }
@@ -111,6 +114,7 @@ func (n *node) dial(addr string, sources *frame.Sources) peer {
 	return link.NewClient(link.ClientConfig{
 		Address: addr, Sources: sources, Log: n.setup.Log, Secure: n.guard.Client, Dial: dial, TopologyID: n.setup.TopologyID,
 		Patience: awayPatience, Timeout: n.Timeout(), Ackers: n.Ackers(), Ended: n.member.disrupt, Dropped: n.dropped.Add,
+		Kept: &n.kept, IsPlanned: n.IsInOperation,
 		Notify:  n.notice,
 		Refused: func(m tuple.Message, err error) { n.refuse(m.Tuple.Task, m.Tuple, err) },
 		MinWait: firstWait, MaxWait: time.Duration(n.setup.Conf.Int(config.StormMessagingNettyMaxWaitMs, 1000)) * time.Millisecond,
@@ -124,9 +128,9 @@ func dialNowhere(ctx context.Context, _ string) (net.Conn, error) {
 
 // Delivery returns what the worker reports of its links.
 func (n *node) Delivery() monitor.Delivery {
-	d := monitor.Delivery{Inquires: true}
+	d := n.Losses()
+	d.Inquires = true
 	d.Dropped, d.DroppedAgoSecs = n.dropped.Read()
-	d.FailedEarly, d.FailedEarlyAgoSecs = n.FailedEarly()
 	return d
 }
 

@@ -45,6 +45,10 @@ type ClientConfig struct {
 	// Mark is how many waiting tuples block, Hard from how many on tuples are refused; messages about trees are not. Without a connection,
 	// Patience and Expect, Mark is the bound of both, and what comes is lost.
 	Mark, Hard int
+	// Kept counts the bytes that all clients of a worker keep for absent workers. See [MaxKept].
+	Kept *atomic.Int64
+	// IsPlanned reports whether workers are being replaced on purpose. No tuple is then dropped for MaxKept.
+	IsPlanned func() bool
 	// Expect is how long a worker that is about to start counts as connected: tuples for it wait and block, and none is lost.
 	Expect time.Duration
 	// Patience is the same for a worker that has gone too. After it, the client drops all tuples until it has a connection again.
@@ -74,6 +78,12 @@ func (c *ClientConfig) setDefaults() {
 	c.Flush = cmp.Or(c.Flush, 2*time.Second)
 	c.Mark = cmp.Or(c.Mark, 1<<14)
 	c.Hard = cmp.Or(c.Hard, 1<<20)
+	if c.Kept == nil {
+		c.Kept = new(atomic.Int64)
+	}
+	if c.IsPlanned == nil {
+		c.IsPlanned = func() bool { return false }
+	}
 	if c.Notify == nil {
 		c.Notify = func() {}
 	}
@@ -115,10 +125,14 @@ type Client struct {
 	mu sync.Mutex
 	// queue, spare and all of flow are guarded by mu. spare is the queue's other buffer.
 	queue, spare []tuple.Message
+	// queuedBytes estimates the memory of queue. Withdraw does not lower it, but the next write does.
+	queuedBytes int
 	// flow counts the tuples for each task if the server gives credit, else it is nil.
 	flow []flow
-	// kept takes the place of queue while there is no connection. isPatient says that senders then wait for room.
+	// kept takes the place of queue while there is no connection, and until catchUp has emptied it. isPatient says that senders wait for room
+	// without a connection.
 	kept      []keptMessage
+	keptBytes int
 	isPatient bool
 	outage    outage
 	// greeting is the first status of the present connection, and tasks is what SetTasks was told.
@@ -130,6 +144,8 @@ type Client struct {
 	// full says that the queue is above its mark, blocked that a task wants no more. They are changed under mu.
 	full    atomic.Bool
 	blocked []atomic.Bool
+	// behind says that a task has kept tuples, although there is a connection.
+	behind []atomic.Bool
 	// shedding has the tasks whose tuples are dropped while a gateway is away. It is nil until an outage has outlasted the patience.
 	shedding atomic.Pointer[[]int32]
 
@@ -150,6 +166,7 @@ func NewClient(cfg ClientConfig) *Client {
 	return &Client{
 		cfg: cfg, log: cfg.Log.Named("link").With(zap.String("peer", cfg.Address)), made: now,
 		wake: make(chan struct{}, 1), away: make(chan struct{}, 1), blocked: make([]atomic.Bool, cfg.Sources.Tasks()),
+		behind:    make([]atomic.Bool, cfg.Sources.Tasks()),
 		isPatient: cfg.Expect > 0 || cfg.Patience > 0, outage: outage{began: now},
 	}
 }
@@ -158,7 +175,7 @@ func NewClient(cfg ClientConfig) *Client {
 // where there is no connection.
 func (c *Client) Send(batch []tuple.Message) {
 	c.mu.Lock()
-	if !c.ready.Load() {
+	if !c.ready.Load() || len(c.kept) > 0 {
 		c.keep(batch, time.Now())
 		c.mu.Unlock()
 		return
@@ -167,11 +184,7 @@ func (c *Client) Send(batch []tuple.Message) {
 	if room := max(c.cfg.Hard-len(c.queue), 0); len(batch) > room {
 		batch, refused = c.overflow(batch, room)
 	}
-	c.queue = append(c.queue, batch...)
-	c.count(batch)
-	if len(c.queue) >= c.cfg.Mark {
-		c.full.Store(true)
-	}
+	c.enqueue(batch)
 	few := len(c.queue) <= atOnce
 	c.mu.Unlock()
 	for _, m := range refused { // they may send something themselves
@@ -181,6 +194,18 @@ func (c *Client) Send(batch []tuple.Message) {
 		return
 	}
 	raise(c.wake)
+}
+
+// enqueue adds tuples to the queue. The caller holds mu.
+func (c *Client) enqueue(batch []tuple.Message) {
+	c.queue = append(c.queue, batch...)
+	c.count(batch)
+	for _, m := range batch {
+		c.queuedBytes += m.Tuple.Size()
+	}
+	if len(c.queue) >= c.cfg.Mark || c.queuedBytes >= markBytes {
+		c.full.Store(true)
+	}
 }
 
 // overflow gives what is kept of a batch that there is no room for, and what its senders have to hear of. The caller holds mu.
@@ -219,10 +244,14 @@ func (c *Client) count(batch []tuple.Message) {
 // and the client does not wait for one.
 func (c *Client) Blocked(task int32) bool {
 	if c.full.Load() {
-		neverWaits := slices.Contains(c.cfg.Ackers, task) || c.sheds(task)
+		isExempt := slices.Contains(c.cfg.Ackers, task) && c.cfg.Kept.Load() < MaxKept
+		neverWaits := isExempt || c.sheds(task)
 		return c.ready.Load() || !neverWaits
 	}
-	return uint(task) < uint(len(c.blocked)) && c.blocked[task].Load()
+	if uint(task) >= uint(len(c.blocked)) {
+		return false
+	}
+	return c.blocked[task].Load() || c.behind[task].Load()
 }
 
 // Load is how full the inbox of a task is, from 0 to 1, and whether its worker has said so.
@@ -253,6 +282,7 @@ func (c *Client) take() []tuple.Message {
 	c.mu.Lock()
 	batch := c.queue
 	c.queue, c.spare = c.spare[:0], nil
+	c.queuedBytes = 0
 	was := c.ready.Load() && c.full.Swap(false)
 	c.mu.Unlock()
 	if was {
@@ -286,18 +316,17 @@ func (c *Client) begin(greeting kryo.Status, withCredit bool) bool {
 	c.outage.connected = time.Now()
 	c.outage.gateway = gatewayTerms{isAwaited: inquiry.ParseGreeting(greeting.Worker).Awaited, shedTasks: inquiry.ParseShedTasks(greeting.Worker)}
 	c.shedding.Store(nil)
-	c.queue = Unsent{messages: c.kept}.Messages()
-	c.kept = nil
+	c.full.Store(false)
 	c.flow = nil
 	if withCredit {
 		c.flow = make([]flow, len(c.blocked))
 		for i := range c.flow {
 			c.flow[i].allowed = native.Window
 		}
-		c.count(c.queue)
 	}
 	c.ready.Store(true)
 	c.mu.Unlock()
+	c.catchUp()
 	c.native.Store(withCredit)
 	c.connects.Add(1)
 	c.cfg.Notify()
@@ -312,10 +341,7 @@ func (c *Client) putBack(unwritten []tuple.Message) {
 		c.queue = slices.Concat(unwritten, c.queue)
 		return
 	}
-	later := c.kept
-	c.kept = nil
-	c.keep(unwritten, time.Now())
-	c.kept = append(c.kept, later...)
+	c.keepFirst(unwritten, time.Now())
 }
 
 // end is called when a connection is lost.
@@ -326,12 +352,14 @@ func (c *Client) end() {
 	c.flow = nil
 	for i := range c.blocked {
 		c.blocked[i].Store(false)
+		c.behind[i].Store(false)
 	}
 	if c.ready.Swap(false) {
 		c.outage = c.outage.afterEnd(now)
 		c.isPatient = c.cfg.Patience > 0
-		c.keep(c.queue, now)
+		c.keepFirst(c.queue, now)
 		c.queue = nil
+		c.queuedBytes = 0
 		c.cfg.Ended()
 	}
 	c.mu.Unlock()

@@ -24,7 +24,8 @@ func payloadOf(note tuple.Message) []byte {
 	return payload
 }
 
-// Member returns the worker at the other end. It is 0 without a connection, and for a worker that does not read notes.
+// Member returns the worker at the other end. It is 0 without a connection, for a worker that does not read notes, and while a note
+// would overtake kept tuples.
 func (c *Client) Member() inquiry.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -32,7 +33,7 @@ func (c *Client) Member() inquiry.Member {
 }
 
 func (c *Client) member() inquiry.Member {
-	if !c.ready.Load() {
+	if !c.ready.Load() || len(c.kept) > 0 {
 		return 0
 	}
 	return inquiry.ParseGreeting(c.greeting.Worker).Member

@@ -16,8 +16,11 @@ import (
 const (
 	// provenAfter is how long a connection must last to end an outage. A successor that crashes sooner does not renew the patience.
 	provenAfter = 15 * time.Second
-	// acksPerMark is how many times Mark messages are kept before acks are dropped. Their senders do not wait at Mark.
-	acksPerMark = 8
+	// MaxKept is how many bytes a worker keeps for all absent workers together. Senders wait from markBytes for one worker on, or from
+	// nearlyAll for all, so only those that cannot wait reach it. After a crash, their further tuples are dropped.
+	MaxKept   = 32 << 20
+	markBytes = 2 << 20
+	nearlyAll = MaxKept / 2
 	// ageEvery is the time between two looks at the age of the outage and of the kept tuples.
 	ageEvery = 250 * time.Millisecond
 )
@@ -49,35 +52,59 @@ func (o outage) afterEnd(now time.Time) outage {
 type keptMessage struct {
 	tuple.Message
 	since time.Time
+	size  int
 }
 
-// keep takes messages while there is no connection, and drops those that do not fit. The caller holds mu.
+// keep takes messages that have to wait in kept, and drops those that do not fit. The caller holds mu.
 func (c *Client) keep(batch []tuple.Message, since time.Time) {
 	for _, m := range batch {
 		switch {
 		case m.Task == noteTask:
-		case c.sheds(m.Task):
-			c.drop(m)
-		case len(c.kept) < c.keptLimit(m):
-			c.kept = append(c.kept, keptMessage{m, since})
+		case c.mayKeep(m):
+			size := m.Tuple.Size()
+			c.kept = append(c.kept, keptMessage{m, since, size})
+			c.keptBytes += size
+			c.cfg.Kept.Add(int64(size))
 		default:
 			c.drop(m)
 		}
 	}
-	c.full.Store(c.isPatient && len(c.kept) >= c.cfg.Mark)
+	if !c.ready.Load() {
+		c.full.Store(c.keepsEnough())
+	}
 }
 
-// keptLimit returns from how many kept messages on a further one is dropped. The caller holds mu.
-func (c *Client) keptLimit(m tuple.Message) int {
+// keepFirst is keep for messages that are older than the kept ones.
+func (c *Client) keepFirst(batch []tuple.Message, since time.Time) {
+	later := c.kept
+	c.kept = nil
+	c.keep(batch, since)
+	c.kept = append(c.kept, later...)
+	c.full.Store(c.keepsEnough())
+}
+
+// keepsEnough reports whether senders must wait for a connection. The caller holds mu.
+func (c *Client) keepsEnough() bool {
+	isFull := len(c.kept) >= c.cfg.Mark || c.keptBytes >= markBytes || c.cfg.Kept.Load() >= nearlyAll
+	return c.isPatient && isFull
+}
+
+// mayKeep reports whether there is room for a message. The caller holds mu.
+func (c *Client) mayKeep(m tuple.Message) bool {
 	switch {
-	case c.isPatient && m.Tuple.OfTrees():
-		return acksPerMark * c.cfg.Mark
-	case c.isPatient:
-		return c.cfg.Hard
-	case c.cfg.Patience > 0:
-		return 0
+	case c.ready.Load():
+		return true
+	case c.sheds(m.Task):
+		return false
+	case !c.isPatient:
+		return c.cfg.Patience == 0 && len(c.kept) < c.cfg.Mark
+	case m.Tuple.OfTrees():
+		return true
+	case c.cfg.Kept.Load() < MaxKept:
+		return true
 	}
-	return c.cfg.Mark
+	mayLose := !c.outage.gateway.isAwaited && !c.cfg.IsPlanned()
+	return !mayLose && len(c.kept) < c.cfg.Hard
 }
 
 func (c *Client) drop(m tuple.Message) {
@@ -114,7 +141,7 @@ func (c *Client) age(now time.Time) bool {
 	c.isPatient = c.outage.gateway.isAwaited || isRecent
 	beginsToShed := !isRecent && c.shedding.Swap(new(c.outage.gateway.shedTasks)) == nil
 	givesUp := !c.isPatient && c.cfg.Patience > 0
-	c.kept = slices.DeleteFunc(c.kept, func(m keptMessage) bool {
+	c.removeKept(func(m keptMessage) bool {
 		isTracked := m.Tuple.Tracked() && !m.Tuple.OfTrees() // An ack has a root too, and a gateway repeats the tuple without it.
 		hasTimedOut := c.cfg.Timeout > 0 && isTracked && now.Sub(m.since) > c.cfg.Timeout
 		isGivenUp := givesUp || c.sheds(m.Task)
@@ -125,7 +152,7 @@ func (c *Client) age(now time.Time) bool {
 		}
 		return hasTimedOut || isGivenUp
 	})
-	isFull := c.isPatient && len(c.kept) >= c.cfg.Mark
+	isFull := c.keepsEnough()
 	wasFull := c.full.Swap(isFull)
 	waits := c.isPatient
 	c.mu.Unlock()
@@ -160,25 +187,30 @@ func (c *Client) Withdraw(hasMoved func(task int32) bool) Unsent {
 		u.began = c.outage.began
 		u.gateway = c.outage.gateway
 	}
-	c.kept = slices.DeleteFunc(c.kept, func(m keptMessage) bool {
+	c.queue = slices.DeleteFunc(c.queue, func(m tuple.Message) bool {
+		moves := m.Task != noteTask && hasMoved(m.Task)
+		if moves {
+			u.messages = append(u.messages, keptMessage{Message: m, since: now})
+			c.refund(m.Task)
+		}
+		return moves
+	})
+	c.removeKept(func(m keptMessage) bool {
 		if hasMoved(m.Task) {
 			u.messages = append(u.messages, m)
 		}
 		return hasMoved(m.Task)
 	})
-	c.queue = slices.DeleteFunc(c.queue, func(m tuple.Message) bool {
-		moves := m.Task != noteTask && hasMoved(m.Task)
-		if moves {
-			u.messages = append(u.messages, keptMessage{m, now})
-			c.refund(m.Task)
-		}
-		return moves
-	})
 	if len(u.messages) > 0 {
 		c.queue = slices.DeleteFunc(c.queue, func(m tuple.Message) bool { return m.Task == noteTask })
 	}
-	if len(c.kept)+len(c.queue) < c.cfg.Mark {
+	if len(c.kept)+len(c.queue) < c.cfg.Mark && c.keptBytes < markBytes {
 		c.full.Store(false)
+	}
+	for task := range c.behind {
+		if hasMoved(int32(task)) {
+			c.behind[task].Store(false)
+		}
 	}
 	c.mu.Unlock()
 	return u

@@ -134,11 +134,18 @@ func (s *session) speak(ctx context.Context) error {
 		return errOtherWorker
 	}
 	s.log.Info("connected to a worker", zap.Bool("native", s.out.native))
+	var nextBatch <-chan time.Time
 	for {
 		if err := s.send(); err != nil {
 			return err
 		}
+		if nextBatch == nil && s.isCatchingUp() {
+			nextBatch = time.After(catchUpEvery)
+		}
 		select {
+		case <-nextBatch:
+			nextBatch = nil
+			s.catchUp()
 		case <-s.wake:
 		case <-s.ended:
 			return s.err
@@ -146,6 +153,7 @@ func (s *session) speak(ctx context.Context) error {
 			s.out.close() // A sender could otherwise begin a frame that nobody finishes.
 			return s.send()
 		case <-ctx.Done():
+			s.queueKept(false)
 			return s.send()
 		}
 	}

@@ -73,6 +73,8 @@ func (l check) components(t *Topology) {
 	l.fieldNotices(t)
 	l.fastPathOff(t)
 	l.droppedTuples(t)
+	l.delayedReplay(t)
+	l.heldTuples(t)
 	l.commitBound(t)
 }
 

@@ -68,6 +68,9 @@ func TestTheHomeListsWhatIsWrongInOtherSites(t *testing.T) {
 		"TimeoutsLongAfterALoss": {
 			bolt: failing, links: &monitor.Recovery{FailedEarly: 9, FailedEarlyAgoSecs: 600}, kinds: []string{"failing"}, why: "not acked within",
 		},
+		"DelayedReplay":      {links: &monitor.Recovery{DelaysReplay: true}, kinds: []string{"replay-delayed"}, why: "crashed again"},
+		"HeldTuples":         {links: &monitor.Recovery{Held: 43, HeldSecs: 10, Holders: []string{"join"}}, kinds: []string{"tuples-held"}, why: "held by join"},
+		"BrieflyHeldTuples":  {links: &monitor.Recovery{Held: 43, HeldSecs: 9}},
 		"EarlyDroppedTuples": {links: &monitor.Recovery{Dropped: 7, DroppedAgoSecs: 3600}},
 		"BacklogOfAWait": {
 			members: inHQ(multisite.Source{SilentSince: 950_000}), borders: backlog(50_000),

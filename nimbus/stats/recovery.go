@@ -6,6 +6,7 @@ package stats
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/gust-stream/gust/thrift/monitor"
 )
@@ -24,6 +25,16 @@ func (t *Topology) Recovery() *monitor.Recovery {
 		}
 		addEvents(&sum.Dropped, &sum.DroppedAgoSecs, w.Delivery.Dropped, w.Delivery.DroppedAgoSecs)
 		addEvents(&sum.FailedEarly, &sum.FailedEarlyAgoSecs, w.Delivery.FailedEarly, w.Delivery.FailedEarlyAgoSecs)
+		sum.DelaysReplay = sum.DelaysReplay || w.Delivery.DelaysReplay
+		sum.Held += w.Delivery.Held
+		sum.HeldSecs = max(sum.HeldSecs, w.Delivery.HeldSecs)
+	}
+	for i := range t.Executors {
+		e := &t.Executors[i]
+		holds := e.Worker != nil && slices.ContainsFunc(e.Worker.Delivery.Holders, func(task int32) bool { return e.First <= task && task <= e.Last })
+		if holds && sum.Held > 0 && !slices.Contains(sum.Holders, e.Component) {
+			sum.Holders = append(sum.Holders, e.Component)
+		}
 	}
 	isAlone := len(t.Workers) == 1 && sum.Dropped == 0
 	if reports == 0 || isAlone {
@@ -46,5 +57,9 @@ func boundDelivery(d monitor.Delivery) monitor.Delivery {
 	d.DroppedAgoSecs = min(max(d.DroppedAgoSecs, 0), maxEverySecs)
 	d.FailedEarly = min(max(d.FailedEarly, 0), maxQueued)
 	d.FailedEarlyAgoSecs = min(max(d.FailedEarlyAgoSecs, 0), maxEverySecs)
+	d.Held = min(max(d.Held, 0), maxQueued)
+	d.HeldSecs = min(max(d.HeldSecs, 0), maxEverySecs)
+	const maxHolders = 256
+	d.Holders = d.Holders[:min(len(d.Holders), maxHolders)]
 	return d
 }

@@ -17,6 +17,8 @@ const (
 	ProblemLimitsUnenforced   = "limits-unenforced"
 	ProblemFastPathOff        = "fast-path-off"
 	ProblemTuplesDropped      = "tuples-dropped"
+	ProblemTuplesHeld         = "tuples-held"
+	ProblemReplayDelayed      = "replay-delayed"
 )
 
 // The values of [Problem.Kind] for machines and daemons.

@@ -15,6 +15,13 @@ type Delivery struct {
 	// FailedEarly and FailedEarlyAgoSecs say the same of the trees that its spouts have failed before their timeout.
 	FailedEarly        int64 `json:"failed_early,omitempty"`
 	FailedEarlyAgoSecs int64 `json:"failed_early_ago_secs,omitempty"`
+	// DelaysReplay says that lost trees wait, because workers keep crashing.
+	DelaysReplay bool `json:"delays_replay,omitempty"`
+	// Held counts its spouts' trees from before the last loss of which some worker still holds a tuple. HeldSecs is the age of that loss.
+	Held     int64 `json:"held,omitempty"`
+	HeldSecs int64 `json:"held_secs,omitempty"`
+	// Holders are its own tasks that hold such tuples.
+	Holders []int32 `json:"holders,omitempty"`
 }
 
 // Recovery sums that up for the workers of a topology that have reported.
@@ -25,4 +32,9 @@ type Recovery struct {
 	DroppedAgoSecs     int64    `json:"dropped_ago_secs,omitempty"`
 	FailedEarly        int64    `json:"failed_early,omitempty"`
 	FailedEarlyAgoSecs int64    `json:"failed_early_ago_secs,omitempty"`
+	DelaysReplay       bool     `json:"delays_replay,omitempty"`
+	Held               int64    `json:"held,omitempty"`
+	HeldSecs           int64    `json:"held_secs,omitempty"`
+	// Holders has the ids of the bolts.
+	Holders []string `json:"holders,omitempty"`
 }

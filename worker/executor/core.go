@@ -29,6 +29,9 @@ type core struct {
 	// started is set once its components have returned from open or prepare. crashes counts its lives that have ended with an error.
 	started atomic.Bool
 	crashes atomic.Pointer[crashes]
+	// losses is set for a spout, and heldSuspectAt is when a search has last found a suspect at a bolt, or 0.
+	losses        atomic.Pointer[lossFigures]
+	heldSuspectAt atomic.Int64
 	// calls is safe for concurrent use too.
 	calls callWatch
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/netio/inquiry"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/tuple"
 	"github.com/gust-stream/gust/worker/acker"
 	"github.com/gust-stream/gust/worker/transfer"
@@ -63,8 +64,11 @@ func (e *Engine) recentOperation() Operation {
 // Inform passes a Loss or a Joined to all spouts, and a Report to the spout that has asked.
 func (e *Engine) Inform(n inquiry.Note) {
 	op := e.recentOperation()
-	isIgnored := op == Rebalance && !e.config.Conf.Bool(config.GustRebalanceReplayEarly, true)
-	if !e.failsEarly() || isIgnored {
+	settings := inquiry.Eligibility{
+		HasTimeouts: e.timeout > 0, ReplaysEarly: e.config.Conf.Bool(config.GustStateReplayEarly, true),
+		FollowsRebalances: e.config.Conf.Bool(config.GustRebalanceReplayEarly, true),
+	}
+	if e.config.Mesh == nil || len(e.ackers) == 0 || !settings.MayFail(op == Rebalance) {
 		return
 	}
 	for _, r := range e.crew.Load().runners {
@@ -80,12 +84,38 @@ func (e *Engine) Inform(n inquiry.Note) {
 	}
 }
 
-// FailedEarly returns how many trees the spouts have failed before their timeout, and the age of the last such failure.
-func (e *Engine) FailedEarly() (count, agoSecs int64) { return e.failedEarly.Read() }
+// IsInOperation reports whether a move or a rebalance is replacing workers, or has just done so.
+func (e *Engine) IsInOperation() bool { return e.recentOperation() != NoOperation }
 
-func (e *Engine) failsEarly() bool {
-	isPossible := e.config.Mesh != nil && e.timeout > 0 && len(e.ackers) > 0
-	return isPossible && e.config.Conf.Bool(config.GustStateReplayEarly, true)
+// lossFigures is what a spout's asker has last said. lostAt is the time of its last loss.
+type lossFigures struct {
+	isDelaying bool
+	held       int
+	lostAt     int64
+}
+
+// holderEcho is how long a bolt counts as a holder after a search has found a suspect there.
+const holderEcho = 5 * second
+
+// Losses returns what the worker reports of the trees that were lost with other workers.
+func (e *Engine) Losses() (d monitor.Delivery) {
+	d.FailedEarly, d.FailedEarlyAgoSecs = e.failedEarly.Read()
+	for _, r := range e.crew.Load().runners {
+		c := r.base()
+		if at := c.heldSuspectAt.Load(); at != 0 && c.now()-at < holderEcho {
+			d.Holders = append(d.Holders, c.first)
+		}
+		figures := c.losses.Load()
+		if figures == nil {
+			continue
+		}
+		d.DelaysReplay = d.DelaysReplay || figures.isDelaying
+		if figures.held > 0 {
+			d.Held += int64(figures.held)
+			d.HeldSecs = max(d.HeldSecs, (c.now()-figures.lostAt)/second)
+		}
+	}
+	return d
 }
 
 // spoutNote is a note that waits for a spout.
@@ -113,13 +143,15 @@ func (c *core) nudge() {
 // earlyFailure connects one life of a spout to its asker. It is an inquiry.Spout.
 type earlyFailure struct {
 	*spout
-	asker *inquiry.Asker
-	alarm *time.Timer
+	asker  *inquiry.Asker
+	alarm  *time.Timer
+	lostAt int64
 }
 
 func newEarlyFailure(s *spout) *earlyFailure {
 	f := &earlyFailure{spout: s}
 	f.asker = inquiry.NewAsker(s.engine.config.Mesh, f, s.first, s.engine.timeout, rand.Int64)
+	s.losses.Store(nil)
 	return f
 }
 
@@ -134,6 +166,7 @@ func (f *earlyFailure) take(root int64) {
 			f.asker.Report(n.Note)
 		} else {
 			f.asker.Suspect(now, n.isPlanned)
+			f.lostAt = int64(now)
 		}
 	}
 	f.router.Flush() // The tuples of all pending trees precede the Ask.
@@ -143,6 +176,7 @@ func (f *earlyFailure) take(root int64) {
 	if next := f.asker.Advance(now); next != inquiry.Never {
 		f.alarm = time.AfterFunc(next-now, f.nudge)
 	}
+	f.losses.Store(&lossFigures{isDelaying: f.asker.IsDelaying(now), held: f.asker.Held(), lostAt: f.lostAt})
 }
 
 // Pending implements inquiry.Spout.

@@ -125,7 +125,12 @@ func (c *core) answerSearches() {
 	c.router.Flush()
 	for _, s := range searches {
 		s.mu.Lock()
-		c.eachHeld(s.note)
+		c.eachHeld(func(t *tuple.Tuple) {
+			s.note(t)
+			if s.isFound[t.Anchor.Root] {
+				c.heldSuspectAt.Store(c.now())
+			}
+		})
 		for root := range s.isFound {
 			if c.forgotten.Has(root, time.Duration(c.now())) {
 				s.isFound[root] = true

@@ -37,13 +37,14 @@ type Router struct {
 	// Hold waits while the router is Full. It is called in the middle of a long row of sends.
 	Hold func()
 
-	pool    *Pool
-	remote  Remote
-	targets []*Target // by task
-	dirty   []*Target
-	out     []tuple.Message // for other workers
-	full    []*Target       // targets with a closed gate, at the last look
-	sent    int             // since a gate was found closed
+	pool     *Pool
+	remote   Remote
+	targets  []*Target // by task
+	dirty    []*Target
+	out      []tuple.Message // for other workers
+	outBytes int             // of out
+	full     []*Target       // targets with a closed gate, at the last look
+	sent     int             // since a gate was found closed
 }
 
 // NewRouter makes a router. targets are by task, nil where there is none to send to.
@@ -104,6 +105,9 @@ func (r *Router) open(to *Target) {
 	}
 }
 
+// largeBatch is from how many bytes on the tuples for other workers are handed over, however few they are.
+const largeBatch = 256 << 10
+
 func (r *Router) sendRemote(to *Target, t *tuple.Tuple) {
 	if r.remote == nil {
 		return
@@ -113,7 +117,17 @@ func (r *Router) sendRemote(to *Target, t *tuple.Tuple) {
 		to.dirty = true
 		r.dirty = append(r.dirty, to)
 	}
-	if len(r.out) >= batchSize {
+	r.outBytes += t.Size()
+	switch {
+	case r.outBytes >= largeBatch: // Several more of those would pass the bound on what a worker keeps.
+		r.sendOut()
+		for _, other := range r.dirty {
+			r.check(other)
+		}
+		if r.Full() {
+			r.Hold()
+		}
+	case len(r.out) >= batchSize:
 		r.sendOut()
 		r.check(to)
 		r.hold()
@@ -137,6 +151,7 @@ func (r *Router) sendOut() {
 	r.remote.Send(r.out)
 	clear(r.out)
 	r.out = r.out[:0]
+	r.outBytes = 0
 }
 
 // Pending says whether anything has been sent and not handed over.

@@ -6,6 +6,7 @@ package inquiry
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
@@ -42,6 +43,13 @@ type Asker struct {
 	task    int32
 	random  func() int64
 	backoff backoff
+	groups  groups
+
+	// known has the members of when the suspects were last chosen. If one is gone, a worker has been replaced, and not only a connection.
+	known     []Member
+	isPlanned bool
+	// held is the number of suspects that the last complete pass has found somewhere.
+	held int
 
 	// isOutdated says that there has been a loss since the suspects were chosen.
 	isOutdated bool
@@ -63,9 +71,12 @@ type round struct {
 	probes   map[int64]bool // the probes that have not been answered
 }
 
-// NewAsker returns the asker of the executor with the given first task. timeout is the message timeout, and random makes the ids of rounds.
+// NewAsker returns the asker of the executor with the given first task. timeout is the message timeout, or 0 if no failure is
+// to be delayed, and random makes the ids of rounds.
 func NewAsker(mesh Mesh, spout Spout, task int32, timeout time.Duration, random func() int64) *Asker {
-	return &Asker{mesh: mesh, spout: spout, task: task, random: random, backoff: backoff{longest: timeout}, due: Never}
+	return &Asker{
+		mesh: mesh, spout: spout, task: task, random: random, backoff: backoff{longest: timeout}, groups: newGroups(timeout), known: []Member{0}, due: Never,
+	}
 }
 
 // Suspect takes a Loss or a Joined. A planned loss, which is that of a move or a rebalance, does not count as a crash.
@@ -75,8 +86,20 @@ func (a *Asker) Suspect(now time.Duration, planned bool) {
 	a.round = nil
 	a.pause = shortestPause
 	a.patience = shortestPatience
-	a.due = max(now+shortestPause, a.backoff.afterLoss(now, planned))
+	a.isPlanned = planned
+	a.held = 0
+	a.groups.clear()
+	a.due = now + shortestPause
 }
+
+// IsDelaying reports whether lost trees wait, because workers keep crashing.
+func (a *Asker) IsDelaying(now time.Duration) bool {
+	backsOff := a.isOutdated && now < a.backoff.notBefore
+	return backsOff || len(a.groups.lost) > 0
+}
+
+// Held returns how many trees from before the last loss are still pending, because a worker holds a tuple of them.
+func (a *Asker) Held() int { return a.held }
 
 // Report takes a member's Report.
 func (a *Asker) Report(n Note) {
@@ -119,6 +142,8 @@ func (a *Asker) conclude(r *round, now time.Duration) {
 		case !a.spout.IsPending(root):
 		case r.found[root]:
 			a.found = append(a.found, root)
+		case a.backoff.followsRepeat(now):
+			a.groups.add(root)
 		default:
 			a.backoff.noteFailure(now)
 			a.spout.Fail(root)
@@ -126,13 +151,29 @@ func (a *Asker) conclude(r *round, now time.Duration) {
 	}
 	if len(a.unasked) == 0 {
 		a.isFirstPass = false
+		a.held = len(a.found)
 		a.due += a.pause + time.Duration(len(a.found))*pausePerSuspect
 		a.pause = min(2*a.pause, longestPause)
 	}
 }
 
-// Advance begins a round if one is due, and returns when it must be called again. It must also follow each call of Suspect.
+// Advance begins a round and fails a group if these are due, and returns when it must be called again. It must also follow each call of Suspect.
 func (a *Asker) Advance(now time.Duration) time.Duration {
+	return min(a.advanceRounds(now), a.advanceGroups(now))
+}
+
+// advanceGroups fails nothing during a further outage. Its end brings a Loss, after which the rounds find these trees again.
+func (a *Asker) advanceGroups(now time.Duration) time.Duration {
+	if len(a.groups.lost) == 0 || !slices.Equal(a.mesh.Members(), a.known) {
+		return Never
+	}
+	if a.groups.failDue(now, a.spout) {
+		a.backoff.noteFailure(now)
+	}
+	return a.groups.due()
+}
+
+func (a *Asker) advanceRounds(now time.Duration) time.Duration {
 	if now < a.due {
 		return a.due
 	}
@@ -146,8 +187,19 @@ func (a *Asker) Advance(now time.Duration) time.Duration {
 	if members == nil {
 		return a.due // This member sends a Loss when it is settled again.
 	}
+	if a.isOutdated {
+		if slices.ContainsFunc(a.known, func(member Member) bool { return !slices.Contains(members, member) }) {
+			a.backoff.noteReplacement(now, a.isPlanned)
+		}
+		a.known = members
+	}
+	if now < a.backoff.notBefore {
+		a.due = a.backoff.notBefore
+		return a.due
+	}
 	suspects := a.nextSuspects()
 	if len(suspects) == 0 {
+		a.held = 0
 		a.isFirstPass = false
 		return a.due
 	}

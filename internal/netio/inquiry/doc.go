@@ -29,5 +29,8 @@
 // A further Loss abandons the round and begins at step 2, so any number of workers may be lost at any time. A round completes only if all
 // members are settled, which is the condition that a replay can succeed.
 //
+// If a crash repeats soon after an early failure, the lost trees fail in small groups, and from the next repeat on also later. A loss is a
+// crash only if a member has gone. The transcripts in java/src/test/resources/transcripts hold both implementations to the same decisions.
+//
 // This package is a part of gust's implementation, and is not meant to be imported.
 package inquiry

@@ -83,29 +83,6 @@ func TestGreetings(t *testing.T) {
 	}
 }
 
-func TestRepeatedCrashesBackOffUpToTheTimeout(t *testing.T) {
-	t.Parallel()
-	b := backoff{longest: 30 * time.Second}
-	now := time.Duration(0)
-	// crash returns the delay of the failure that follows a loss, of which three members send a note.
-	crash := func(after time.Duration, planned bool) time.Duration {
-		lost := now + after
-		for range 3 {
-			now = max(lost, b.afterLoss(lost, planned))
-		}
-		b.noteFailure(now)
-		return (now - lost) / time.Second
-	}
-	var got []time.Duration
-	for range 7 {
-		got = append(got, crash(3*time.Second, false))
-	}
-	got = append(got, crash(time.Minute, false), crash(time.Second, false), crash(time.Second, true), crash(time.Second, true))
-	if want := []time.Duration{0, 0, 4, 8, 16, 30, 30, 0, 0, 0, 0}; !slices.Equal(got, want) {
-		t.Errorf("the delays in seconds are %d, want %d", got, want)
-	}
-}
-
 func TestAForgottenRootStaysForTwoTimeouts(t *testing.T) {
 	t.Parallel()
 	f := Forgotten{Timeout: time.Minute}

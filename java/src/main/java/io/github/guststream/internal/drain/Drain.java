@@ -163,6 +163,9 @@ public final class Drain {
         }
         if (marked && next.hidesStatus(now)) { // Storm reads the status again every task.refresh.poll.secs.
             arrangeEnd();
+            if (base.get_status() != TopologyStatus.REBALANCING) {
+                base.unset_prev_status(); // An active topology with a previous status is in a rebalance.
+            }
             base.set_status(TopologyStatus.ACTIVE); // Storm would deactivate the checkpoints too.
         }
         running = base.get_status() == TopologyStatus.ACTIVE;

@@ -2,7 +2,6 @@
 
 package io.github.guststream.internal.fast;
 
-import com.esotericsoftware.kryo.io.Input;
 import io.github.guststream.internal.inquiry.Note;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,40 +15,39 @@ import org.apache.storm.messaging.TaskMessage;
 final class Backlog {
     /** From this size in bytes on, the executors that send tuples to the worker wait. */
     static final int FULL = 2 << 20;
-    /** Acks do not wait for a worker that is away, and so may fill a backlog this far. */
-    static final int OVERFULL = 8 * FULL;
     /** The heap that a message takes besides its bytes. */
     private static final int OVERHEAD = 64;
 
-    /** A message that has had to wait for a connection. */
-    private static final class Kept extends TaskMessage {
-        private final long since;
-
-        Kept(TaskMessage message, long since) {
-            super(message.task(), message.message());
-            this.since = since;
-        }
-    }
-
     private Deque<TaskMessage> messages = new ArrayDeque<>();
     private long size;
-    private long nextExpiry = System.nanoTime();
+    private long nextExpiry;
+
+    static int sizeOf(TaskMessage message) {
+        return OVERHEAD + message.message().length;
+    }
 
     void add(TaskMessage message) {
         messages.add(message);
-        size += OVERHEAD + message.message().length;
+        size += sizeOf(message);
     }
 
     /** Adds a message whose age counts from now, unless it has had to wait before. */
     void keep(TaskMessage message, long now) {
-        add(message instanceof Kept ? message : new Kept(message, now));
+        if (message instanceof Outgoing own && !own.isKept) {
+            own.isKept = true;
+            own.since = now;
+        }
+        if (messages.isEmpty()) {
+            nextExpiry = now;
+        }
+        add(message);
     }
 
     /** Returns null if the backlog is empty. */
     TaskMessage poll() {
         TaskMessage message = messages.poll();
         if (message != null) {
-            size -= OVERHEAD + message.message().length;
+            size -= sizeOf(message);
         }
         return message;
     }
@@ -65,12 +63,12 @@ final class Backlog {
 
     /** Removes the tracked tuples that have waited for longer than the timeout, and returns their number. It looks at most once a second. */
     int expire(long now, long timeout) {
-        boolean hasOld = messages.peek() instanceof Kept oldest && now - oldest.since > timeout;
-        if (!hasOld || now - nextExpiry < 0) {
+        if (now - nextExpiry < 0) {
             return 0;
         }
         nextExpiry = now + TimeUnit.SECONDS.toNanos(1);
-        return remove(message -> message instanceof Kept kept && now - kept.since > timeout && isTracked(message)).size();
+        Predicate<TaskMessage> hasExpired = message -> message instanceof Outgoing own && own.isTracked && now - own.since > timeout;
+        return messages.stream().anyMatch(hasExpired) ? remove(hasExpired).size() : 0;
     }
 
     private List<TaskMessage> remove(Predicate<TaskMessage> goes) {
@@ -86,13 +84,5 @@ final class Backlog {
             }
         }
         return removed;
-    }
-
-    /** A serialized tuple begins with its task, its stream and the number of its trees. */
-    private static boolean isTracked(TaskMessage message) {
-        Input in = new Input(message.message());
-        in.readInt(true);
-        in.readInt(true);
-        return in.readInt(true) > 0;
     }
 }

@@ -107,6 +107,9 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
         } catch (Exception e) {
             throw new RuntimeException(e); // Storm reports the error in this form.
         }
+        if (tuple.getMessageId() instanceof TreeId id) {
+            id.noteHolder(task);
+        }
         if (start >= 0) {
             member.statistics.executed(tuple, start, Math.max(Time.deltaMs(start), 0));
         }

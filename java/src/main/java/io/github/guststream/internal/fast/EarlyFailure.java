@@ -3,6 +3,7 @@
 package io.github.guststream.internal.fast;
 
 import io.github.guststream.internal.inquiry.Asker;
+import io.github.guststream.internal.inquiry.Eligibility;
 import io.github.guststream.internal.inquiry.Note;
 import java.util.Collection;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fails the trees of a spout's executor that were lost with another worker, without waiting for their timeout. Its {@link Asker} decides which.
- * Only {@link #inform}, {@link #workerLost} and {@link #tick} may be called by other threads than the executor's.
+ * Other threads than the executor's may only call {@link #inform}, {@link #workerLost} and {@link #tick}, and read its figures.
  *
  * <p>Trident's coordinator and the checkpoint spout are coordinators: their bolts ack a part of a batch or a checkpoint, and keep its effect in
  * memory. Such a tree could complete on a new worker that has seen only the rest of it. The loss of a worker therefore dooms all their pending
@@ -32,8 +33,7 @@ final class EarlyFailure implements Asker.Spout {
     private final Member member;
     private final Asker asker;
     private final boolean isCoordinator;
-    private final boolean isEnabled;
-    private final boolean followsRebalances;
+    private final Eligibility eligibility;
     /** When the asker must be called again. */
     private volatile long due = Asker.NEVER;
     /** A coordinator waits for a round, and has done so since {@code waitingSince}. */
@@ -42,7 +42,10 @@ final class EarlyFailure implements Asker.Spout {
     /** The latest loss is one whose trees may fail early. */
     private boolean mayFail;
     private int failed;
-    private long loggedBackoff;
+    /** The reports to Nimbus read these three fields. */
+    private volatile boolean isDelaying;
+    private volatile int held;
+    private volatile long lostAt;
 
     EarlyFailure(SpoutReceiver receiver) {
         this.receiver = receiver;
@@ -51,8 +54,8 @@ final class EarlyFailure implements Asker.Spout {
         String component = receiver.executor.getComponentId();
         isCoordinator = component.startsWith(TRIDENT_COORDINATOR) || CheckpointSpout.CHECKPOINT_COMPONENT_ID.equals(component);
         Map<String, Object> conf = receiver.executor.getTopoConf();
-        isEnabled = isOn(conf, "gust.state.replay.early") && isOn(conf, Config.TOPOLOGY_ENABLE_MESSAGE_TIMEOUTS);
-        followsRebalances = isOn(conf, "gust.rebalance.replay.early");
+        eligibility = new Eligibility(isOn(conf, Config.TOPOLOGY_ENABLE_MESSAGE_TIMEOUTS), isOn(conf, "gust.state.replay.early"),
+                isOn(conf, "gust.rebalance.replay.early"), isCoordinator);
         // A coordinator has no retries to use up, and the whole topology waits for it.
         asker = new Asker(member, this, receiver.queue.firstTask, isCoordinator ? 0 : worker.timeout, Tree::randomId);
     }
@@ -92,22 +95,25 @@ final class EarlyFailure implements Asker.Spout {
         if (isCoordinator && isNewWorker && !member.needsFallback()) {
             doom();
         }
-        boolean isExempt = operation == Operations.Kind.REBALANCE && !followsRebalances && !isCoordinator;
-        mayFail = isEnabled && !isExempt;
+        mayFail = eligibility.mayFail(operation == Operations.Kind.REBALANCE);
         if (mayFail || isCoordinator) {
-            asker.suspect(System.nanoTime(), operation != Operations.Kind.NONE);
+            lostAt = System.nanoTime();
+            asker.suspect(lostAt, operation != Operations.Kind.NONE);
             advance();
-            logBackoff();
         }
     }
 
-    private void logBackoff() {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(due - System.nanoTime());
-        boolean isNew = due != Asker.NEVER && due != loggedBackoff;
-        if (isNew && seconds > 0) {
-            loggedBackoff = due;
-            LOG.info("Workers keep crashing, so the lost tuples of {} fail only in {} s", receiver.executor.getComponentId(), seconds);
-        }
+    boolean isDelaying() {
+        return isDelaying;
+    }
+
+    /** Returns how many trees from before the last loss a bolt still holds. */
+    int held() {
+        return held;
+    }
+
+    long secondsSinceLoss() {
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - lostAt);
     }
 
     private void doom() {
@@ -126,18 +132,23 @@ final class EarlyFailure implements Asker.Spout {
 
     /** Takes an acker's answer for a tree that is not pending. */
     void answer(long root) {
-        if (!asker.answer(root, System.nanoTime())) {
-            return;
+        if (asker.answer(root, System.nanoTime())) {
+            advance();
         }
-        if (failed > 0) {
-            LOG.info("{} tuples of {} were lost with another worker, and have failed before their timeout", failed, receiver.executor.getComponentId());
-            failed = 0;
-        }
-        advance();
     }
 
     private void advance() {
-        due = asker.advance(System.nanoTime());
+        long now = System.nanoTime();
+        due = asker.advance(now);
+        held = asker.held();
+        if (asker.isDelaying(now) && !isDelaying) {
+            LOG.info("A worker has crashed again, so the lost tuples of {} fail later and in small groups", receiver.executor.getComponentId());
+        }
+        isDelaying = asker.isDelaying(now);
+        if (failed > 0 && !isDelaying) {
+            LOG.info("{} tuples of {} were lost with another worker, and have failed before their timeout", failed, receiver.executor.getComponentId());
+            failed = 0;
+        }
     }
 
     /** The parts of the trees that are in this worker are listed only now, which spares all trees that are never suspected. */

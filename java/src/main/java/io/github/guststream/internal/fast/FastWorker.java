@@ -43,6 +43,8 @@ final class FastWorker {
     final Operations operations = new Operations();
     /** It is null if the topology has no other worker, or if this worker sends as Storm does. */
     final Member member;
+    /** It is null without a member, because only that keeps tuples. */
+    private final Cycles cycles;
     private final WorkerState state;
     private final WorkerTopologyContext context;
     private final Map<List<Long>, ExecutorQueue> queues = new HashMap<>();
@@ -69,6 +71,7 @@ final class FastWorker {
         directAckers = new AckerMessages(context, bolt, this::sendRegardless);
         elsewhere = new Tree.Origin(bolt, null, directAckers, commits, held);
         member = hasStormsTransport && !state.isSingleWorker() ? makeMember() : null;
+        cycles = member == null ? null : new Cycles(state.getTopology(), state.getTaskToComponent(), remoteBackPressure.length);
     }
 
     private Member makeMember() {
@@ -83,7 +86,7 @@ final class FastWorker {
         int boltTasks = (int) state.getLocalTaskIds().stream().filter(this::isUsersBolt).count();
         Map<Long, LateTuples> windows = new HashMap<>();
         queues.forEach((executor, queue) -> StormCommon.executorIdToTasks(executor).forEach(task -> windows.put((long) task, queue.late)));
-        return new Member(state, transfer, held, hasTimeouts ? timeout : Outage.PATIENCE * 2, boltTasks, Map.copyOf(windows));
+        return new Member(state, transfer, held, hasTimeouts ? timeout : 0, operations, boltTasks, Map.copyOf(windows));
     }
 
     /** Says that a task has returned from prepare. */
@@ -163,7 +166,27 @@ final class FastWorker {
     }
 
     TaskMessage serialize(Tuple tuple, int task) {
-        return new TaskMessage(task, serializer.get().serialize(tuple));
+        return Outgoing.of(tuple, task, serializer.get().serialize(tuple));
+    }
+
+    /** Returns the tasks of a task's cycle of bolts, or null. */
+    int[] cycleOf(int task) {
+        return cycles == null ? null : cycles.of(task);
+    }
+
+    /** Reports whether a task of this worker or of another is under back-pressure. */
+    boolean isFull(int task) {
+        ExecutorQueue queue = queueOf(task);
+        return queue == null ? remoteBackPressure[task].get() : queue.size() >= queue.entries.capacity();
+    }
+
+    Pressure pressure(int task) {
+        return member == null || queueOf(task) != null ? Pressure.NONE : member.links.pressure(task);
+    }
+
+    /** Sends to a task of another worker that is under back-pressure. */
+    boolean offerRemoteRegardless(TaskMessage message) {
+        return transfer.tryPublish(message);
     }
 
     /** Only the transfer thread sends, because it knows which worker has the task. */

@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.storm.messaging.TaskMessage;
 import org.apache.storm.messaging.netty.BackPressureStatus;
 import org.apache.storm.shade.io.netty.channel.Channel;
@@ -24,6 +27,10 @@ final class Link {
 
     final String address;
     final Backlog backlog = new Backlog();
+    private final PacedBacklog paced = new PacedBacklog();
+    /** It is true for ackers and spouts. */
+    private final IntPredicate takesAcks;
+    private final LongSupplier clock;
     /** Counts the slots that Storm reaches through the link. */
     final AtomicInteger users = new AtomicInteger();
     /** It is null for the link of the tasks that the assignment has lost, which is never up. */
@@ -33,6 +40,8 @@ final class Link {
     boolean isGateway;
     /** It is true after the outage has exhausted the patience, and until the link is up again. */
     boolean drops;
+    /** It is true after the senders' queues have taken too much of the heap, and until the link is up again. Further tuples are then dropped. */
+    boolean overflows;
     /** The value of {@link #fill} that the executors' view of back-pressure has. */
     int publishedFill;
     /** Storm does not start the executors before this is true. */
@@ -55,9 +64,11 @@ final class Link {
     private final Set<Integer> listed = new HashSet<>();
     private final Set<Integer> blocked = new HashSet<>();
 
-    Link(String address, long now) {
+    Link(String address, IntPredicate takesAcks, LongSupplier clock) {
+        this.clock = clock;
+        this.takesAcks = takesAcks;
         this.address = address;
-        outage = Outage.since(now);
+        outage = Outage.since(clock.getAsLong());
     }
 
     void takeStatus(Channel from, BackPressureStatus status) {
@@ -106,6 +117,17 @@ final class Link {
         }
         outage = fits ? outage.afterConnect(now) : outage.afterEnd(now);
         drops = false;
+        overflows = false;
+        if (fits && !isAwaited) { // A gateway reads at its own pace.
+            paced.begin(now);
+            for (TaskMessage message : backlog.drain()) {
+                if (takesAcks.test(message.task())) {
+                    backlog.add(message);
+                } else {
+                    paced.add(message);
+                }
+            }
+        }
         return true;
     }
 
@@ -121,6 +143,13 @@ final class Link {
         }
     }
 
+    /** Reports whether the patience has just ended. What waits must then be offered again. */
+    boolean givesUp(long now) {
+        boolean wasDropping = drops;
+        drops = drops || isHopeless(now);
+        return drops && !wasDropping;
+    }
+
     boolean isHopeless(long now) {
         boolean mayDropAny = !isAwaited || !shedTasks.isEmpty();
         return mayDropAny && outage.isHopeless(now);
@@ -132,9 +161,9 @@ final class Link {
         return drops && mayDrop;
     }
 
-    /** Returns the member at the other end. It is 0 unless the link is up and that worker reads notes. */
+    /** Returns the member at the other end. It is 0 unless the link is up, that worker reads notes, and a note would overtake no tuple. */
     long member() {
-        return isUp() ? greeting.member() : 0;
+        return isUp() && !isCatchingUp() ? greeting.member() : 0;
     }
 
     /** Reports whether the last worker in the slot took no part in inquiries. */
@@ -142,38 +171,86 @@ final class Link {
         return greeting != null && greeting.member() == 0;
     }
 
-    /** Reports whether executors must wait with their tuples for a task. {@code takesAcks} is true for an acker or a spout. */
-    boolean blocks(int task, boolean takesAcks) {
-        if (!isUp()) {
-            return !takesAcks && !dropsFor(task) && backlog.size() >= Backlog.FULL;
-        }
-        return blocked.contains(task) || backlog.size() >= (takesAcks ? Backlog.OVERFULL : Backlog.FULL);
+    boolean isCatchingUp() {
+        return !paced.isEmpty();
     }
 
-    /** Returns a number that changes whenever the backlog passes a size that matters to {@link #blocks}. */
+    /** Returns the bytes that wait. */
+    long size() {
+        return backlog.size() + paced.size();
+    }
+
+    /** Removes all messages that wait, except for the notes. Those of each task are in their order. */
+    List<TaskMessage> drain() {
+        return Stream.concat(backlog.drain().stream(), paced.drain().stream()).toList();
+    }
+
+    /** Reports whether the worker has put a task under back-pressure. */
+    boolean blocks(int task) {
+        return isUp() && blocked.contains(task);
+    }
+
+    /** Reports whether tuples may be lost, as they would be on Storm. That needs a worker that has crashed. */
+    boolean mayLose(boolean isPlanned) {
+        return !isUp() && !isPlanned && !isAwaited;
+    }
+
+    /** {@code isAtBound} says that all links together keep what a worker may. */
+    Pressure pressure(int task, boolean isAtBound, boolean isPlanned) {
+        boolean isFull = size() >= Backlog.FULL;
+        boolean isAwayOrFull = isFull || !isUp();
+        boolean isOverfull = isAtBound && isAwayOrFull;
+        if (dropsFor(task)) {
+            return Pressure.NONE;
+        } else if (takesAcks.test(task)) {
+            return isOverfull ? Pressure.PAUSE : Pressure.NONE;
+        } else if (overflows) {
+            return Pressure.NONE;
+        } else if (isOverfull) {
+            return mayLose(isPlanned) ? Pressure.WAIT_OR_DROP : Pressure.WAIT;
+        }
+        return backlog.size() >= Backlog.FULL || paced.has(task) ? Pressure.PAUSE : Pressure.NONE;
+    }
+
+    /** Returns a number that changes whenever what waits may have changed the {@link #pressure}. */
     int fill() {
-        if (backlog.size() < Backlog.FULL) {
-            return 0;
-        }
-        return backlog.size() < Backlog.OVERFULL ? 1 : 2;
+        return (backlog.size() >= Backlog.FULL ? 1 : 0) + (size() >= Backlog.FULL ? 2 : 0) + 4 * paced.tasks();
     }
 
-    /** Queues a message, and reports whether there was room for it. */
-    boolean offer(TaskMessage message, boolean isAck) {
-        if (isUp()) {
+    /** Queues a message, unless it is dropped, and reports which. */
+    boolean offer(TaskMessage message) {
+        int task = message.task();
+        if (paced.has(task) && isUp()) {
+            paced.add(message);
+        } else if (isUp()) {
             backlog.add(message);
-            return true;
-        }
-        boolean hasRoom = !isAck || backlog.size() < Backlog.OVERFULL;
-        if (dropsFor(message.task()) || !hasRoom) {
+        } else if (dropsFor(task) || isOverflow(task)) {
             return false;
+        } else {
+            backlog.keep(message, clock.getAsLong());
         }
-        backlog.keep(message, System.nanoTime());
         return true;
+    }
+
+    private boolean isOverflow(int task) {
+        return overflows && !takesAcks.test(task);
+    }
+
+    /** Discards the tracked tuples whose trees have timed out, and returns their number. A timeout of 0 is none. */
+    int expire(long now, long timeout) {
+        return timeout == 0 ? 0 : backlog.expire(now, timeout);
+    }
+
+    /** Queues the next batches of what was kept. */
+    void catchUp() {
+        if (isCatchingUp() && isUp()) {
+            paced.step(clock.getAsLong(), blocked, backlog);
+        }
     }
 
     void write() {
         if (isUp()) {
+            catchUp();
             netty.write(backlog, channel);
         }
     }

@@ -5,6 +5,7 @@ package io.github.guststream.internal.fast;
 import io.github.guststream.internal.inquiry.Greeting;
 import io.github.guststream.internal.inquiry.Note;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
 import org.apache.storm.daemon.Acker;
 import org.apache.storm.daemon.worker.BackPressureTracker;
@@ -39,6 +41,8 @@ final class Links {
     /** The nodes of a site's gateway begin with this, which Go's package multisite defines. */
     private static final String GATEWAY = "site:";
     private static final String NOWHERE = "no slot";
+    /** The bytes that a worker keeps for all others together. */
+    static final long BOUND = 32 << 20;
     private static final long STATUS_EVERY = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The transfer thread calls it. */
@@ -54,23 +58,31 @@ final class Links {
     private final Executor transferThread;
     private final Listener listener;
     private final long topology;
-    /** How long a tracked tuple is kept, in nanoseconds. */
+    /** How long a tracked tuple is kept, in nanoseconds, or 0 if trees never time out. */
     private final long timeout;
     /** The tasks to which this worker's components send. Storm connects only to their workers, and an inquiry needs all. */
     private final Set<Integer> outbound;
-    /** These three arrays have the task as their index. Executors read {@code blocked}. */
+    /** These four arrays have the task as their index. Executors read {@code blocked} and {@code pressure}. */
     private final Link[] routes;
     private final boolean[] takesAcks;
     private final AtomicBoolean[] blocked;
+    private final AtomicReferenceArray<Pressure> pressure;
+    private final Operations operations;
+    /** It notices if queues fill the heap while their executors pause, because some spout cannot be stopped. */
+    private final HeapBudget heap = new HeapBudget(HeapBudget.ofThisJvm());
+    /** The executors' view of the pressure was made with these two values. */
+    private boolean isAtBound;
+    private boolean isPlanned;
     /** Only {@link #connect} uses it. */
     private final Map<String, Link> byAddress = new HashMap<>();
     private final List<Link> all = new ArrayList<>();
     /** The link of the tasks that the assignment has lost. */
-    private Link nowhere = new Link(NOWHERE, System.nanoTime());
+    private Link nowhere = newLink(NOWHERE);
     private Map<Integer, NodeInfo> assigned;
     private long nextStatus = System.nanoTime();
 
-    Links(WorkerState state, long timeout, Executor transferThread, Listener listener) {
+    Links(WorkerState state, long timeout, Operations operations, Executor transferThread, Listener listener) {
+        this.operations = operations;
         this.state = state;
         this.timeout = timeout;
         this.transferThread = transferThread;
@@ -81,11 +93,21 @@ final class Links {
         blocked = Seam.REMOTE_BACK_PRESSURE.get(Seam.TRANSFER.get(state));
         routes = new Link[blocked.length];
         takesAcks = new boolean[blocked.length];
+        pressure = new AtomicReferenceArray<>(Collections.nCopies(blocked.length, Pressure.NONE).toArray(Pressure[]::new));
         state.getTaskToComponent().forEach((task, component) -> {
             if (task > 0) {
                 takesAcks[task] = Acker.ACKER_COMPONENT_ID.equals(component) || state.getTopology().get_spouts().containsKey(component);
             }
         });
+    }
+
+    private Link newLink(String address) {
+        return new Link(address, task -> takesAcks[task], System::nanoTime);
+    }
+
+    /** Any thread may call this. */
+    Pressure pressure(int task) {
+        return pressure.get(task);
     }
 
     /** Only Storm's thread that reads the assignment calls this. Slots with one address, such as those of a gateway's port, share a link. */
@@ -95,7 +117,7 @@ final class Links {
     }
 
     private Link open(String address, Client client) {
-        Link link = new Link(address, System.nanoTime());
+        Link link = newLink(address);
         link.netty = new NettyClient(client, new NettyClient.Listener() {
             @Override
             public void statusArrived(Channel channel, BackPressureStatus status) {
@@ -138,10 +160,14 @@ final class Links {
     }
 
     private void review(Link link) {
+        boolean wasCalm = all.stream().allMatch(Link::isUp);
         if (link.review(topology, System.nanoTime()) && !link.tasks.isEmpty()) {
+            if (wasCalm) {
+                heap.begin();
+            }
             LOG.info(link.isUp() ? "The worker at {} takes tuples" : "The worker at {} is away, and its tuples are kept", link.address);
             if (!link.isUp()) {
-                link.backlog.drain().forEach(this::send);
+                link.drain().forEach(this::send);
                 listener.disrupted(!link.isGateway);
             }
         }
@@ -152,7 +178,10 @@ final class Links {
 
     private void publishBackPressure(Link link) {
         link.publishedFill = link.fill();
-        link.tasks.forEach(task -> blocked[task].set(link.blocks(task, takesAcks[task])));
+        for (int task : link.tasks) {
+            blocked[task].set(link.blocks(task));
+            pressure.set(task, link.pressure(task, isAtBound, isPlanned));
+        }
     }
 
     /** Follows the assignment that Storm has last read. */
@@ -164,7 +193,7 @@ final class Links {
         assigned = latest;
         if (nowhere.tasks.isEmpty()) {
             all.remove(nowhere);
-            nowhere = new Link(NOWHERE, System.nanoTime());
+            nowhere = newLink(NOWHERE);
         }
         Map<NodeInfo, IConnection> connections = state.getCachedNodeToPortSocket().get();
         Set<Link> left = new HashSet<>();
@@ -206,7 +235,7 @@ final class Links {
             enlist(link);
         }
         changed.forEach(this::review);
-        left.forEach(link -> link.backlog.drain().forEach(this::send));
+        left.forEach(link -> link.drain().forEach(this::send));
         if (!changed.isEmpty()) {
             listener.disrupted(left.stream().anyMatch(link -> !link.isGateway));
         }
@@ -216,7 +245,7 @@ final class Links {
     void send(TaskMessage message) {
         Link link = routes[message.task()];
         boolean isAck = takesAcks[message.task()];
-        if (link == null || !link.offer(message, isAck)) {
+        if (link == null || !link.offer(message)) {
             countDrop(link, isAck);
         }
     }
@@ -242,13 +271,28 @@ final class Links {
 
     /** Writes what the sockets take. */
     void flush() {
+        long kept = 0;
         for (int i = 0; i < all.size(); i++) {
             Link link = all.get(i);
             link.write();
+            kept += link.size();
             if (link.fill() != link.publishedFill) {
                 publishBackPressure(link);
             }
         }
+        if (isAtBound != (kept >= BOUND)) {
+            isAtBound = !isAtBound;
+            all.forEach(this::publishBackPressure);
+        }
+    }
+
+    boolean isCatchingUp() {
+        for (int i = 0; i < all.size(); i++) {
+            if (all.get(i).isCatchingUp()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Lets a gateway notice when this worker hangs or vanishes. Storm sends a status only when its back-pressure changes. */
@@ -267,6 +311,10 @@ final class Links {
     /** Does what is due after some time. */
     void tick(long now) {
         repeatStatus(now);
+        if (isPlanned != (operations.recent(now) != Operations.Kind.NONE)) {
+            isPlanned = !isPlanned;
+            all.forEach(this::publishBackPressure);
+        }
         for (Link link : List.copyOf(all)) {
             if (link.tasks.isEmpty()) {
                 retire(link, now);
@@ -289,15 +337,20 @@ final class Links {
         if (link != nowhere && !link.isReleased) {
             link.netty.keepConnecting();
         }
-        int expired = link.backlog.expire(now, timeout);
+        int expired = link.expire(now, timeout);
         if (link != nowhere) {
             link.netty.countLost(expired);
         }
-        if (!link.drops && link.isHopeless(now)) {
-            link.drops = true;
+        boolean pausesSenders = !link.overflows && link.size() >= Backlog.FULL;
+        if (pausesSenders && link.mayLose(isPlanned) && heap.isSpent()) {
+            link.overflows = true;
+            LOG.warn("Tuples fill this worker's heap while the worker at {} is away, so further tuples for that one are dropped", link.address);
+            publishBackPressure(link);
+        }
+        if (link.givesUp(now)) {
             List<Integer> givenUp = link.tasks.stream().filter(link::dropsFor).toList();
             LOG.warn("The tasks {} have had no working worker for a minute, so their tuples are dropped until they have one", givenUp);
-            link.backlog.drain().forEach(this::send);
+            link.drain().forEach(this::send);
             publishBackPressure(link);
         }
     }
@@ -324,7 +377,7 @@ final class Links {
 
     /** Reports whether a link is expected to change soon. */
     boolean isChanging() {
-        return all.isEmpty() || all.stream().anyMatch(link -> !link.isUp() && !link.drops);
+        return all.isEmpty() || isCatchingUp() || all.stream().anyMatch(link -> !link.isUp() && !link.drops);
     }
 
     /** Must be called after the transfer thread has ended. */

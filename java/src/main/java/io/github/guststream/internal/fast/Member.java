@@ -39,6 +39,7 @@ final class Member implements Mesh, TransferQueue.Consumer {
     private final long self = 1 + ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
     private final TransferQueue queue;
     private final Responder responder;
+    private final OpenTrees held;
     /** The windows of each local task. */
     private final Map<Long, LateTuples> windows;
     private final List<EarlyFailure> spouts = new CopyOnWriteArrayList<>();
@@ -50,12 +51,13 @@ final class Member implements Mesh, TransferQueue.Consumer {
     private boolean hasNews = true;
     private long nextTick = System.nanoTime();
 
-    Member(WorkerState state, TransferQueue queue, OpenTrees held, long timeout, int boltTasks, Map<Long, LateTuples> windows) {
+    Member(WorkerState state, TransferQueue queue, OpenTrees held, long timeout, Operations operations, int boltTasks, Map<Long, LateTuples> windows) {
         this.windows = windows;
+        this.held = held;
         this.queue = queue;
         unprepared = new AtomicInteger(boltTasks);
         responder = new Responder(this, suspects -> searchOf(held.search(suspects)));
-        links = new Links(state, timeout, this::post, this::disrupt);
+        links = new Links(state, timeout, operations, this::post, this::disrupt);
     }
 
     /** Has Storm connect to all workers, and announce in each status that this worker reads notes. */
@@ -112,7 +114,11 @@ final class Member implements Mesh, TransferQueue.Consumer {
 
     /** Returns the object that Go's type monitor.Delivery defines. Any thread may call this. */
     String json() {
-        return "{\"inquires\":true," + links.dropped.json("dropped") + "," + failedEarly.json("failed_early") + "}";
+        long heldSeconds = spouts.stream().filter(spout -> spout.held() > 0).mapToLong(EarlyFailure::secondsSinceLoss).max().orElse(0);
+        return "{\"inquires\":true," + links.dropped.json("dropped") + "," + failedEarly.json("failed_early")
+                + ",\"delays_replay\":" + spouts.stream().anyMatch(EarlyFailure::isDelaying)
+                + ",\"held\":" + spouts.stream().mapToLong(EarlyFailure::held).sum() + ",\"held_secs\":" + heldSeconds
+                + ",\"holders\":" + held.recentHolders() + "}";
     }
 
     @Override
@@ -218,7 +224,7 @@ final class Member implements Mesh, TransferQueue.Consumer {
             responder.advance(now);
         }
         links.flush();
-        return nextTick - now;
+        return links.isCatchingUp() ? Math.min(nextTick - now, PacedBacklog.PAUSE) : nextTick - now;
     }
 
     private void reviewMembers() {

@@ -4,9 +4,12 @@ package io.github.guststream.internal.fast;
 
 import io.github.guststream.internal.inquiry.Forgotten;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Lists the trees of which this worker holds a tuple or an ack, for the searches of an inquiry. Any thread may use it.
@@ -17,6 +20,7 @@ import java.util.Set;
 final class OpenTrees {
     static final int MAX_LISTED = 1 << 17;
     private static final int FIRST_SWEEP = 1024;
+    private static final long HOLDER_ECHO = TimeUnit.SECONDS.toNanos(5);
 
     /** Collects the suspects that are held when it begins, or at any time until its end. */
     final class Search {
@@ -39,6 +43,8 @@ final class OpenTrees {
 
     private final List<Held> listed = new ArrayList<>();
     private final List<Search> searches = new ArrayList<>();
+    /** It has, by task, when a search last found a suspect there. */
+    private final Map<Integer, Long> holders = new HashMap<>();
     private final Forgotten forgotten;
     private int sweepAt = FIRST_SWEEP;
 
@@ -98,9 +104,22 @@ final class OpenTrees {
                 search.see(root);
             }
         }
-        listed.stream().filter(Held::isHeld).forEach(entry -> search.see(entry.root()));
+        Set<Long> asked = Set.copyOf(search.missing);
+        listed.stream().filter(entry -> entry.isHeld() && asked.contains(entry.root())).forEach(entry -> {
+            search.see(entry.root());
+            if (entry instanceof Tree tree && tree.holder != 0) {
+                holders.put(tree.holder, now);
+            }
+        });
         searches.add(search);
         return search;
+    }
+
+    /** Returns the tasks at which searches have found a suspect in the last seconds. */
+    synchronized List<Integer> recentHolders() {
+        long now = System.nanoTime();
+        holders.values().removeIf(seen -> now - seen > HOLDER_ECHO);
+        return List.copyOf(holders.keySet());
     }
 
     synchronized int size() {

@@ -3,8 +3,13 @@
 package io.github.guststream.internal.fast;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.storm.Config;
 import org.apache.storm.executor.Executor;
 import org.apache.storm.executor.ExecutorTransfer;
@@ -16,11 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an executor's tuples, from any thread and without blocking. What does not fit goes to Storm's {@code pendingEmits}, and so does all that
- * follows it. Storm then stops the executor's input, and offers those tuples again through {@link #tryTransfer}.
+ * Sends an executor's tuples, from any thread. What does not fit goes to Storm's {@code pendingEmits}, and so does all that follows it. Storm
+ * then stops the executor's input, and offers those tuples again through {@link #tryTransfer}.
+ *
+ * <p>A tuple for a worker that is away goes to that worker's {@link Link}, where its bytes are counted. The executor then pauses behind a
+ * marker in {@code pendingEmits}, which holds up no other tuple. An emit blocks only if the worker keeps all that it may; see {@link Pressure}.
  */
 final class Outbox extends ExecutorTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(ExecutorTransfer.class);
+
+    /** So many tuples in a row may pass the back-pressure of a task on the executor's own cycle. Tuples that multiply then stop it, as on Storm. */
+    private static final int MAX_FORCED = 1 << 16;
+    private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /** A tuple for another worker or for an acker that had to wait. No local tree counts it, so it holds its trees by itself. */
     private static final class Postponed extends TupleImpl {
@@ -41,6 +53,16 @@ final class Outbox extends ExecutorTransfer {
     private final ExecutorQueue ownQueue;
     private final Signal ownSignal;
     private final Queue<AddressedTuple> pending;
+    /** Counts the tuples among {@code pending}, which are all entries but the marker. */
+    private final AtomicInteger postponed = new AtomicInteger();
+    private final AddressedTuple marker = new AddressedTuple(0, null);
+    /** The marker is among {@code pending}, because of a tuple for the task {@code pausedFor}. */
+    private final AtomicBoolean isPaused = new AtomicBoolean();
+    private volatile int pausedFor;
+    /** The tasks of the executor's cycle, or null. */
+    private final int[] ownCycle;
+    /** Counts, by task of that cycle, the tuples that have passed its back-pressure since it last had room. */
+    private final Map<Integer, Integer> forced = new ConcurrentHashMap<>();
     /** Counts the messages for ackers among {@code pending}. */
     private final AtomicInteger pendingForAckers = new AtomicInteger();
     private final Thread thread = Thread.currentThread();
@@ -53,6 +75,7 @@ final class Outbox extends ExecutorTransfer {
         worker = queue.worker;
         ownQueue = queue;
         ownSignal = queue.signal;
+        ownCycle = worker.cycleOf(queue.firstTask);
         pending = executor.getPendingEmits();
         debug = executor.getIsDebug();
         alwaysSerialize = Boolean.TRUE.equals(executor.getTopoConf().get(Config.TOPOLOGY_TESTING_ALWAYS_TRY_SERIALIZE));
@@ -66,9 +89,93 @@ final class Outbox extends ExecutorTransfer {
         ExecutorQueue queue = worker.queueOf(task);
         if (queue == null) {
             sendRemote(tuple, task);
-        } else if (!pending.isEmpty() || !queue.offer(task, tuple)) {
+        } else if (postponed.get() > 0 || !offerLocal(queue, task, tuple)) {
             postpone(tuple, task);
         }
+        if (mustPauseFor(task)) {
+            pause(task);
+        }
+    }
+
+    private boolean isInOwnCycle(int task) {
+        return ownCycle != null && worker.cycleOf(task) == ownCycle;
+    }
+
+    /** Reports whether a tuple may pass a task's back-pressure, and counts it. */
+    private boolean mayForce(int task) {
+        if (!isInOwnCycle(task)) {
+            return false;
+        }
+        if (!worker.isFull(task)) {
+            forced.remove(task);
+            return false;
+        }
+        return forced.merge(task, 1, (before, one) -> Math.min(before, MAX_FORCED) + one) <= MAX_FORCED;
+    }
+
+    private boolean offerLocal(ExecutorQueue queue, int task, Tuple tuple) {
+        if (mayForce(task)) {
+            queue.entries.add(new AddressedTuple(task, tuple));
+            return true;
+        }
+        return queue.offer(task, tuple);
+    }
+
+    private boolean offerRemote(TaskMessage message) {
+        return mayForce(message.task()) ? worker.offerRemoteRegardless(message) : worker.offerRemote(message);
+    }
+
+    /** Tuples that are kept for a full task of the executor's own cycle must not stop the executor, which that task may be waiting for. */
+    private Pressure pressureOf(int task) {
+        Pressure pressure = worker.pressure(task);
+        return pressure != Pressure.NONE && isInOwnCycle(task) && worker.isFull(task) ? Pressure.NONE : pressure;
+    }
+
+    private boolean mustPauseFor(int task) {
+        if (pressureOf(task) != Pressure.NONE) {
+            return true;
+        }
+        int[] cycle = worker.cycleOf(task);
+        if (cycle != null && cycle != ownCycle) {
+            for (int member : cycle) {
+                if (worker.isFull(member)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private void pause(int task) {
+        pausedFor = task;
+        if (isPaused.compareAndSet(false, true)) {
+            pending.add(marker);
+            ownSignal.wakeNow();
+        }
+    }
+
+    /** Reports whether the marker leaves the head of {@code pending}. It moves behind any tuples that follow it. */
+    private boolean passMarker() {
+        if (!mustPauseFor(pausedFor)) {
+            isPaused.set(false);
+            return true;
+        }
+        return postponed.get() > 0 && pending.add(marker);
+    }
+
+    /** Waits while this worker keeps all that it may for a task. It returns false if the tuple must be dropped instead. */
+    private boolean awaitRoom(int task) {
+        for (Pressure pressure = pressureOf(task); pressure.compareTo(Pressure.WAIT) >= 0; pressure = pressureOf(task)) {
+            if (pressure == Pressure.WAIT_OR_DROP && !isOwnThread()) {
+                return false;
+            }
+            if (Thread.currentThread().isInterrupted()) {
+                break;
+            }
+            flush();
+            LockSupport.parkNanos(WAIT_NANOS);
+        }
+        return true;
     }
 
     /** Sends to an acker. The message passes the tuples that wait for other tasks, but not an earlier message to an acker. */
@@ -85,6 +192,8 @@ final class Outbox extends ExecutorTransfer {
         if (!isSent) {
             pendingForAckers.incrementAndGet();
             postpone(new Postponed(tuple, message, true, worker.held), task);
+        } else if (worker.pressure(task) != Pressure.NONE) {
+            pause(task);
         }
     }
 
@@ -99,12 +208,15 @@ final class Outbox extends ExecutorTransfer {
 
     private void sendRemote(TupleImpl tuple, int task) {
         TaskMessage message = worker.serialize(tuple, task);
-        if (!pending.isEmpty() || !worker.offerRemote(message)) {
+        if (!awaitRoom(task)) {
+            worker.member.links.dropped.add(); // An inquiry finds its trees to be lost.
+        } else if (postponed.get() > 0 || !offerRemote(message)) {
             postpone(new Postponed(tuple, message, false, worker.held), task);
         }
     }
 
     private void postpone(Tuple tuple, int task) {
+        postponed.incrementAndGet();
         pending.add(new AddressedTuple(task, tuple));
         ownSignal.wakeNow();
     }
@@ -116,13 +228,24 @@ final class Outbox extends ExecutorTransfer {
             send((TupleImpl) addressed.tuple, addressed.dest);
             return pending.isEmpty();
         }
-        if (!(addressed.tuple instanceof Postponed postponed)) {
-            return worker.queueOf(addressed.dest).tryPublish(addressed);
+        if (addressed == marker) {
+            return passMarker();
         }
-        boolean isSent = postponed.message == null ? worker.queueOf(addressed.dest).tryPublish(addressed) : worker.offerRemote(postponed.message);
+        boolean isSent = resend(addressed);
         if (isSent) {
-            postponed.holds.forEach(Held.Message::release);
-            pendingForAckers.addAndGet(postponed.isForAcker ? -1 : 0);
+            postponed.decrementAndGet();
+        }
+        return isSent;
+    }
+
+    private boolean resend(AddressedTuple addressed) {
+        if (!(addressed.tuple instanceof Postponed waiting)) {
+            return offerLocal(worker.queueOf(addressed.dest), addressed.dest, addressed.tuple);
+        }
+        boolean isSent = waiting.message == null ? worker.queueOf(addressed.dest).tryPublish(addressed) : offerRemote(waiting.message);
+        if (isSent) {
+            waiting.holds.forEach(Held.Message::release);
+            pendingForAckers.addAndGet(waiting.isForAcker ? -1 : 0);
         }
         return isSent;
     }

@@ -31,6 +31,8 @@ final class Tree implements Held {
 
     final long root;
     final Origin origin;
+    /** The last task that has returned from execute without acking a tuple of this tree, or 0. Only reports read it, without a lock. */
+    int holder;
     private volatile int open;
     /** The {@link Commits} that it waits for. A task sets it before its tuple gives up its count. */
     private volatile long mark;

@@ -50,6 +50,15 @@ public final class TreeId extends MessageId {
         return only == null ? trees : new Trees(List.of(only), List.of());
     }
 
+    /** Records that a task keeps the tuple, if it has not acked it. */
+    void noteHolder(int task) {
+        if (isOpen() && only != null) {
+            only.holder = task;
+        } else if (isOpen()) {
+            trees.counted.forEach(tree -> tree.holder = task);
+        }
+    }
+
     int prefetch() {
         return only == null ? 0 : (int) only.root;
     }

@@ -59,6 +59,12 @@ public final class Asker {
     private final int task;
     private final LongSupplier random;
     private final Backoff backoff;
+    private final Groups groups;
+    /** The members when the suspects were last chosen. If one of them is gone, a worker has been replaced, and not only a connection. */
+    private long[] known = {0};
+    private boolean isPlanned;
+    /** The number of suspects that the last complete pass has found somewhere. */
+    private int held;
     /** The suspects that this pass has not yet asked about, and those that it has found somewhere. */
     private Deque<Long> unasked = new ArrayDeque<>();
     private Deque<Long> found = new ArrayDeque<>();
@@ -70,13 +76,14 @@ public final class Asker {
     private long pause;
     private long patience;
 
-    /** {@code task} is the executor's first task, and {@code random} makes the ids of rounds. */
-    public Asker(Mesh mesh, Spout spout, int task, long longestBackoff, LongSupplier random) {
+    /** {@code task} is the executor's first task, and {@code random} makes the ids of rounds. With a {@code timeout} of 0, no failure is delayed. */
+    public Asker(Mesh mesh, Spout spout, int task, long timeout, LongSupplier random) {
         this.mesh = mesh;
         this.spout = spout;
         this.task = task;
         this.random = random;
-        backoff = new Backoff(longestBackoff);
+        backoff = new Backoff(timeout);
+        groups = new Groups(timeout);
     }
 
     /** Takes the news of a loss. A planned loss, which is that of a move or a rebalance, does not count as a crash. */
@@ -85,7 +92,21 @@ public final class Asker {
         round = null;
         pause = SHORTEST_PAUSE;
         patience = SHORTEST_PATIENCE;
-        due = Math.max(now + SHORTEST_PAUSE, backoff.afterLoss(now, planned));
+        isPlanned = planned;
+        held = 0;
+        groups.clear();
+        due = now + SHORTEST_PAUSE;
+    }
+
+    /** Reports whether lost trees wait, because workers keep crashing. */
+    public boolean isDelaying(long now) {
+        boolean backsOff = isOutdated && now < backoff.notBefore();
+        return backsOff || groups.waiting() > 0;
+    }
+
+    /** Returns how many trees from before the last loss are still pending, because a worker holds a tuple of them. */
+    public int held() {
+        return held;
     }
 
     public void report(Note note) {
@@ -123,19 +144,37 @@ public final class Asker {
             }
             if (ended.found.contains(root) && !spout.isDoomed(root)) {
                 found.add(root);
+            } else if (backoff.followsRepeat(now)) {
+                groups.add(root);
             } else {
                 backoff.noteFailure(now);
                 spout.fail(root);
             }
         }
         if (unasked.isEmpty()) {
+            held = found.size();
             due += pause + found.size() * PAUSE_PER_SUSPECT;
             pause = Math.min(2 * pause, LONGEST_PAUSE);
         }
     }
 
-    /** Begins a round if one is due, and returns when it must be called again. It must also follow each call of {@link #suspect}. */
+    /** Begins a round and fails a group if these are due, and returns when it must be called again. It must also follow each call of {@link #suspect}. */
     public long advance(long now) {
+        return Math.min(advanceRounds(now), advanceGroups(now));
+    }
+
+    /** A replay cannot succeed during a further outage. Its end brings a loss, after which the rounds find these trees again. */
+    private long advanceGroups(long now) {
+        if (groups.waiting() == 0 || !Arrays.equals(mesh.members(), known)) {
+            return NEVER;
+        }
+        if (groups.failDue(now, spout)) {
+            backoff.noteFailure(now);
+        }
+        return groups.due();
+    }
+
+    private long advanceRounds(long now) {
         if (now < due) {
             return due;
         }
@@ -149,7 +188,18 @@ public final class Asker {
         if (members == null) {
             return due; // This member reports a loss when it is settled again.
         }
+        if (isOutdated) {
+            if (Arrays.stream(known).anyMatch(member -> Arrays.binarySearch(members, member) < 0)) {
+                backoff.noteReplacement(now, isPlanned);
+            }
+            known = members;
+        }
+        if (now < backoff.notBefore()) {
+            due = backoff.notBefore();
+            return due;
+        }
         long[] suspects = nextSuspects();
+        held = suspects.length == 0 ? 0 : held;
         if (suspects.length > 0 || spout.awaitsRound()) {
             round = new Round(random.getAsLong(), suspects, new HashSet<>(), new HashSet<>(), new HashSet<>());
             Arrays.stream(members).forEach(round.silent::add);

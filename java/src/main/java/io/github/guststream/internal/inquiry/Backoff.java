@@ -4,9 +4,9 @@ package io.github.guststream.internal.inquiry;
 
 import java.util.concurrent.TimeUnit;
 
-/** Delays early failure in a crash loop, which would otherwise use up a spout's retries within seconds. */
+/** Recognizes repeated crashes, in which early failure would otherwise use up a spout's retries within seconds. */
 final class Backoff {
-    /** A crash so soon after an early failure counts as a repeat. */
+    /** A crash so soon after an early failure counts as a repeat. Failures count as those of a crash for as long after it. */
     private static final long REPEAT_WITHIN = TimeUnit.SECONDS.toNanos(30);
     /** So many repeats have no delay. The next one has the first delay, which doubles with each further one. */
     private static final int FREE_REPEATS = 1;
@@ -14,32 +14,46 @@ final class Backoff {
     private static final int MAX_DOUBLINGS = 20;
 
     private final long longest;
-    /** A tree has failed early since the last loss, most recently at {@code failedAt}. */
+    /** A tree has failed early because of the last crash, most recently at {@code failedAt}. */
     private boolean hasFailed;
     private long failedAt;
     private int repeats;
     private long notBefore = Long.MIN_VALUE;
+    /** The failures until then are those of the last crash. */
+    private long until = Long.MIN_VALUE;
 
     Backoff(long longest) {
         this.longest = longest;
     }
 
     void noteFailure(long now) {
-        hasFailed = true;
-        failedAt = now;
+        if (now < until) {
+            hasFailed = true;
+            failedAt = now;
+        }
     }
 
-    /** Returns the time before which no tree may fail. Only the first loss after a failure counts, because all members report each loss. */
-    long afterLoss(long now, boolean planned) {
-        if (!hasFailed) {
-            return notBefore;
+    /** Records that a worker has been replaced. */
+    void noteReplacement(long now, boolean planned) {
+        boolean isRepeat = !planned && hasFailed && now - failedAt <= REPEAT_WITHIN;
+        if (isRepeat) {
+            repeats++;
+        } else if (planned || hasFailed || now >= until) {
+            repeats = 0;
         }
-        hasFailed = false;
-        boolean isRepeat = !planned && now - failedAt <= REPEAT_WITHIN;
-        repeats = isRepeat ? repeats + 1 : 0;
-        if (repeats > FREE_REPEATS) {
+        if (isRepeat && repeats > FREE_REPEATS) {
             notBefore = now + Math.min(FIRST_DELAY << Math.min(repeats - FREE_REPEATS - 1, MAX_DOUBLINGS), longest);
         }
+        hasFailed = false;
+        until = planned ? now : Math.max(now, notBefore) + REPEAT_WITHIN;
+    }
+
+    /** Returns the time before which no tree may fail. */
+    long notBefore() {
         return notBefore;
+    }
+
+    boolean followsRepeat(long now) {
+        return longest > 0 && repeats > 0 && now < until;
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class LinkTest {
     private static final long TOPOLOGY = 7;
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-    private final Link link = new Link("host:6700", 0);
+    private final Link link = new Link("host:6700", task -> task == 1, () -> 0);
 
     private static Channel channel() {
         return Workers.fake(Channel.class, (method, args) -> null);
@@ -28,13 +28,6 @@ class LinkTest {
     private void greet(Channel channel, Greeting greeting, List<Integer> blocked, List<Integer> free) {
         link.takeStatus(channel, new BackPressureStatus("worker" + greeting.text(), blocked, free));
         link.review(TOPOLOGY, 0);
-    }
-
-    /** A serialized tuple begins with its task, its stream and the number of its trees. */
-    private static TaskMessage tuple(int trees, int size) {
-        byte[] bytes = new byte[size];
-        bytes[2] = (byte) trees;
-        return new TaskMessage(3, bytes);
     }
 
     @Test
@@ -52,12 +45,12 @@ class LinkTest {
     void backPressureEndsWithTheWorkerThatHasReportedIt() {
         Channel first = channel();
         greet(first, new Greeting(1, TOPOLOGY, false), List.of(3), List.of());
-        assertTrue(link.blocks(3, false));
+        assertTrue(link.blocks(3));
         link.takeEnd(first);
         link.review(TOPOLOGY, 0);
-        assertFalse(link.blocks(3, false));
+        assertFalse(link.blocks(3));
         greet(channel(), new Greeting(2, TOPOLOGY, false), List.of(), List.of());
-        assertFalse(link.blocks(3, false));
+        assertFalse(link.blocks(3));
     }
 
     @Test
@@ -69,10 +62,10 @@ class LinkTest {
         link.review(TOPOLOGY, 0);
         assertTrue(link.isHopeless(3600 * SECOND));
         link.drops = true;
-        assertFalse(link.offer(new TaskMessage(4, new byte[3]), false));
-        assertTrue(link.offer(tuple(0, Backlog.FULL), false));
-        assertTrue(link.blocks(3, false));
-        assertFalse(link.blocks(4, false));
+        assertFalse(link.offer(new TaskMessage(4, new byte[3])));
+        assertTrue(link.offer(new TaskMessage(3, new byte[Backlog.FULL])));
+        assertEquals(Pressure.PAUSE, link.pressure(3, false, false));
+        assertEquals(Pressure.NONE, link.pressure(4, false, false));
     }
 
     @Test
@@ -87,7 +80,7 @@ class LinkTest {
         assertFalse(link.isUp());
         assertFalse(link.isHopeless(3600 * SECOND));
 
-        Link standby = new Link("other:6700", 0);
+        Link standby = new Link("other:6700", task -> task == 1, () -> 0);
         standby.isGateway = true;
         assertTrue(standby.isHopeless(3600 * SECOND));
         standby.continueOutageOf(link);
@@ -95,22 +88,18 @@ class LinkTest {
     }
 
     @Test
-    void aFullBacklogHoldsUpTuplesButNeverAcks() {
-        assertTrue(link.offer(tuple(0, Backlog.FULL), false));
-        assertTrue(link.blocks(3, false));
-        assertTrue(link.offer(tuple(0, Backlog.OVERFULL), true));
-        assertFalse(link.offer(tuple(0, 10), true), "an ack beyond the bound is dropped");
-        assertFalse(link.blocks(1, true));
+    void aNoteIsNotKeptForAnotherConnection() {
+        link.backlog.add(new TaskMessage(Note.FRAME_CODE, new byte[1]));
+        assertEquals(List.of(), link.drain());
     }
 
     @Test
-    void onlyTrackedTuplesExpire() {
-        long now = System.nanoTime();
-        List.of(0, 1, 2).forEach(trees -> link.backlog.keep(tuple(trees, 10), now));
-        link.backlog.keep(tuple(1, 10), now + 20 * SECOND);
-        link.backlog.add(new TaskMessage(Note.FRAME_CODE, new byte[1]));
-        assertEquals(2, link.backlog.expire(now + 31 * SECOND, 30 * SECOND));
-        assertEquals(List.of(0, 1), link.backlog.drain().stream().map(message -> (int) message.message()[2]).toList());
+    void aNoteCannotOvertakeKeptTuples() {
+        link.offer(new TaskMessage(3, new byte[1]));
+        greet(channel(), new Greeting(1, TOPOLOGY, false), List.of(), List.of());
+        assertEquals(0, link.member());
+        link.catchUp();
+        assertEquals(1, link.member());
     }
 
     @Test
