@@ -44,19 +44,34 @@ func lostWorkers() Group {
 	none := func(id, title string) report.Row {
 		return report.Row{ID: id, Title: title, Gust: id + " gust", Unit: report.Tuples, Factor: 0.5, Target: "none"}
 	}
+	againstRelease := func(id string) report.Row {
+		return report.Row{
+			ID: id + "-" + releasedSide, Title: id + " against the last release, in turns", Stock: id + "-turns " + releasedSide, Gust: id + "-turns gust",
+			Beside: "last release", Unit: report.Seconds, Factor: 1, Target: "no longer",
+		}
+	}
 	return Group{ID: "lost-workers", Name: "a lost worker", Measure: measureLostWorkers, Rows: []report.Row{
 		seconds(lostCrash, "kill -9 of one of three workers until the full rate is back and every lost tuple is acked", 6),
 		seconds(lostMachine, "the same with its supervisor", 15),
 		seconds(lostDrain, "longest pause of acks in a drain of its machine", 5),
 		none(lostDrainFailed, "tuples that fail in that drain"),
 		none(lostHeld, "tuples that fail after a crash while a surviving bolt holds them for a minute"),
+		againstRelease(lostCrash), againstRelease(lostMachine), againstRelease(lostDrain),
+		{
+			ID: lostPoison, Title: "good records that are given up beside a bad one, with two retries", Stock: lostPoison + " stock", Gust: lostPoison + " gust",
+			Beside: "Storm's worker, timeout 30 s", Unit: report.Tuples, Factor: 1, Target: "no more",
+		},
+		{
+			ID: lostGrowth, Title: "growth of a sender of 500 kB tuples while its peer is away for a minute", Gust: lostGrowth + " gust", Unit: report.Bytes,
+			Factor: 64 << 20, Target: "at most 64 MB",
+		},
 		{
 			ID: "fast-workers-released", Title: "acked word count in two Java workers, against the last release", Stock: "fast-workers " + releasedSide,
-			Gust: "fast-workers " + currentSide, Beside: "last release", Unit: report.PerSecond, Factor: 0.95, Target: "at least 0.95",
+			Gust: "fast-workers " + currentSide, Beside: "last release", Unit: report.PerSecond, Factor: 0.97, Target: "at least 0.97",
 		},
 		{
 			ID: "acked-two-released", Title: "acked tuples between two Go workers, against the last release", Stock: "acked-two-" + releasedSide + " gust",
-			Gust: "acked-two-" + currentSide + " gust", Beside: "last release", Unit: report.PerSecond, Factor: 0.95, Target: "at least 0.95",
+			Gust: "acked-two-" + currentSide + " gust", Beside: "last release", Unit: report.PerSecond, Factor: 0.97, Target: "at least 0.97",
 		},
 	}}
 }
@@ -72,13 +87,20 @@ func measureLostWorkers(ctx context.Context, r *Run) error {
 		}
 		for _, side := range []string{"stock", "gust"} {
 			for i := 0; i < samples[side] && slices.Contains([]string{"", side}, r.Side); i++ {
-				if err := r.disturbPipeline(ctx, row, side); err != nil {
+				if err := r.disturbPipeline(ctx, row, row, side); err != nil {
 					return fmt.Errorf("%s: %w", row, err)
 				}
 			}
 		}
 	}
-	return r.measureLinksAgainstRelease(ctx)
+	for _, row := range []string{lostCrash, lostMachine, lostDrain} {
+		for i := 0; i < 2*r.WorkerReps && r.Wanted[row+"-"+releasedSide]; i++ {
+			if err := r.disturbPipeline(ctx, row, row+"-turns", []string{releasedSide, "gust"}[i%2]); err != nil {
+				return fmt.Errorf("%s against the last release: %w", row, err)
+			}
+		}
+	}
+	return errors.Join(r.measureHarm(ctx), r.measureLinksAgainstRelease(ctx))
 }
 
 // pipeline is one running sample.
@@ -87,33 +109,52 @@ type pipeline struct {
 	cluster *rig.Cluster
 	hosts   []string
 	series  string
+	side    string
 	// victim is a worker without the spout.
 	victim gustcluster.Worker
 }
 
-func (r *Run) disturbPipeline(ctx context.Context, row, side string) error {
-	p := &pipeline{Run: r, hosts: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}, series: row + " " + side}
-	timeout := pipelineTimeoutSecs
-	if side == "stock" {
-		timeout = stormsTimeoutSecs
+// withPipeline takes one sample of a series on a running cluster. side is stock, gust or releasedSide.
+func (r *Run) withPipeline(ctx context.Context, series, side string, limit time.Duration, sample func(context.Context, *pipeline) error) (err error) {
+	p := &pipeline{Run: r, hosts: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}, series: series + " " + side, side: side}
+	shape := rig.Shape{Slots: 2, Hosts: p.hosts, FastPath: side != "stock"}
+	if side == releasedSide {
+		if shape.Binary, err = testbed.Released(); err != nil {
+			return err
+		}
 	}
-	conf := []string{
-		"topology.workers=3", fmt.Sprint("topology.message.timeout.secs=", timeout), fmt.Sprint("compat.rate=", pipelineRate),
-		"topology.max.spout.pending=200", "compat.work.ms=3",
-	}
-	if row == lostHeld {
-		conf = append(conf, fmt.Sprint("compat.hold.secs=", int(pipelineHold.Seconds())), "topology.max.spout.pending=1000")
-	}
-	return r.with(ctx, rig.Three, rig.Shape{Slots: 2, Hosts: p.hosts, FastPath: side == "gust"}, func(c *rig.Cluster) error {
-		ctx, cancel := context.WithTimeout(ctx, pipelineLimit)
+	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		p.cluster = c
-		if err := p.start(ctx, conf); err != nil {
+		if _, err := c.Start(ctx); err != nil {
+			return err
+		}
+		return sample(ctx, p)
+	})
+}
+
+func (p *pipeline) conf() []string {
+	timeout := pipelineTimeoutSecs
+	if p.side == "stock" {
+		timeout = stormsTimeoutSecs
+	}
+	return []string{"topology.workers=3", fmt.Sprint("topology.message.timeout.secs=", timeout), "topology.max.spout.pending=200"}
+}
+
+func (r *Run) disturbPipeline(ctx context.Context, row, series, side string) error {
+	return r.withPipeline(ctx, series, side, pipelineLimit, func(ctx context.Context, p *pipeline) error {
+		conf := append(p.conf(), fmt.Sprint("compat.rate=", pipelineRate), "compat.work.ms=3")
+		if row == lostHeld {
+			conf = append(conf, fmt.Sprint("compat.hold.secs=", int(pipelineHold.Seconds())), "topology.max.spout.pending=1000")
+		}
+		isWarm := func(events []rig.TupleEvent) bool { return len(withVerb(events, "acked")) > 20*pipelineRate }
+		if _, err := p.start(ctx, "org.gust.compat.Pipeline", conf, isWarm); err != nil {
 			return err
 		}
 		switch row {
 		case lostDrain:
-			return p.drain(ctx, side)
+			return p.drain(ctx, series)
 		case lostHeld:
 			return p.crashBesideHeldTuples(ctx)
 		}
@@ -121,24 +162,21 @@ func (r *Run) disturbPipeline(ctx context.Context, row, side string) error {
 	})
 }
 
-// start returns after 20 s of tuples.
-func (p *pipeline) start(ctx context.Context, conf []string) error {
-	if _, err := p.cluster.Start(ctx); err != nil {
-		return err
+// start submits a topology, waits for the end of its warm-up, and returns the process of its spout.
+func (p *pipeline) start(ctx context.Context, main string, conf []string, isWarm func([]rig.TupleEvent) bool) (int, error) {
+	if err := p.cluster.SubmitByJar(ctx, main, "pipeline", conf...); err != nil {
+		return 0, err
 	}
-	if err := p.cluster.SubmitByJar(ctx, "org.gust.compat.Pipeline", "pipeline", conf...); err != nil {
-		return err
-	}
-	spout, err := p.awaitSpout(ctx, "the warm-up", func(events []rig.TupleEvent) bool { return len(withVerb(events, "acked")) > 20*pipelineRate })
+	spout, err := p.awaitSpout(ctx, "the warm-up", isWarm)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	workers, err := p.cluster.RunningWorkers()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	p.victim = workers[slices.IndexFunc(workers, func(w gustcluster.Worker) bool { return w.PID != spout[0].PID })]
-	return nil
+	return spout[0].PID, nil
 }
 
 func (p *pipeline) awaitSpout(ctx context.Context, what string, holds func([]rig.TupleEvent) bool) (events []rig.TupleEvent, _ error) {
@@ -172,7 +210,7 @@ func (p *pipeline) awaitRecovery(ctx context.Context, loss time.Time) (took time
 	return took, spout, err
 }
 
-func (p *pipeline) drain(ctx context.Context, side string) error {
+func (p *pipeline) drain(ctx context.Context, series string) error {
 	began := time.Now()
 	if err := p.cluster.Command(ctx, "drain", p.cluster.HostOf(p.victim)); err != nil {
 		return err
@@ -182,7 +220,7 @@ func (p *pipeline) drain(ctx context.Context, side string) error {
 	failed := len(withVerb(spout, "failed"))
 	p.Say("%s: no ack for %.1f s, and %d tuples have failed", p.series, gap.Seconds(), failed)
 	p.Samples.AddTime(p.series, gap)
-	p.Samples.Add(lostDrainFailed+" "+side, float64(failed))
+	p.Samples.Add(series+"-failed "+p.side, float64(failed))
 	return err
 }
 
