@@ -13,6 +13,8 @@ const (
 	SupervisorLost EventKind = "supervisor lost"
 	// SupervisorBack reports that a lost supervisor is heard again.
 	SupervisorBack EventKind = "supervisor back"
+	// WorkerAwaited reports that a worker of a lost supervisor is not replaced yet, because results may be only in its memory.
+	WorkerAwaited EventKind = "worker awaited"
 	// ExecutorsMoved reports that executors of a topology were assigned to other slots.
 	ExecutorsMoved EventKind = "moved"
 	// MoveAnnounced reports that a migration target is preparing, and MoveGivenUp that the migration was abandoned.

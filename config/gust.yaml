@@ -94,7 +94,10 @@ keys:
   - key: gust.nimbus.detection.timeout.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 5
-    doc: Seconds without contact after which Nimbus declares a supervisor lost and reassigns its executors.
+    doc: Seconds without contact after which Nimbus declares a supervisor lost, and replaces those of its workers that would lose no results.
+  - key: gust.topology.replace.early
+    checks: [{is: IsBoolean}]
+    doc: Set it to true if a topology's memory holds only caches. Its workers on a silent machine are then replaced after the detection timeout. Nimbus's own value is the default. See docs/operate/high-availability.md.
   - key: gust.nimbus.history.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}, {is: NotNull}]
     default: 3600

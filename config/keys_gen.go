@@ -175,7 +175,7 @@ const (
 	GustMultilangStrayOutput = "gust.multilang.stray.output"
 	// GustMultilangTaskIds: When Go workers send child processes the target tasks of their emits. With exact, after each emit, as in Storm. With auto, storm.py and pystorm get them in advance if the tuple's values do not affect the choice. With ignored, for components that do not use task ids, those two get empty lists in advance.
 	GustMultilangTaskIds = "gust.multilang.task.ids"
-	// GustNimbusDetectionTimeoutSecs: Seconds without contact after which Nimbus declares a supervisor lost and reassigns its executors.
+	// GustNimbusDetectionTimeoutSecs: Seconds without contact after which Nimbus declares a supervisor lost, and replaces those of its workers that would lose no results.
 	GustNimbusDetectionTimeoutSecs = "gust.nimbus.detection.timeout.secs"
 	// GustNimbusHistorySecs: Seconds covered by Nimbus's history of rates, which always has 360 points. With 0, Nimbus keeps no history and polls rates only while a client asks for them. See docs/operate/monitoring.md.
 	GustNimbusHistorySecs = "gust.nimbus.history.secs"
@@ -303,6 +303,8 @@ const (
 	GustTopologyLeaseSecs = "gust.topology.lease.secs"
 	// GustTopologyRegional: The components that run all their tasks in each of their sites, instead of dividing them. See docs/multi-site/regions.md.
 	GustTopologyRegional = "gust.topology.regional"
+	// GustTopologyReplaceEarly: Set it to true if a topology's memory holds only caches. Its workers on a silent machine are then replaced after the detection timeout. Nimbus's own value is the default. See docs/operate/high-availability.md.
+	GustTopologyReplaceEarly = "gust.topology.replace.early"
 	// GustTopologySiteConf: Conf keys that differ between the sites of a topology, as a map from a site to its keys. Each site gets only its own. See docs/multi-site/regions.md.
 	GustTopologySiteConf = "gust.topology.site.conf"
 	// GustTopologySiteConfReplaced: Nimbus keeps here the submitted values that its own site has replaced, which the other sites get. Do not set it.
@@ -1534,6 +1536,7 @@ var keyTable = [...]keySpec{
 	{key: GustWorkerActsAsOwner, field: "GUST_WORKER_ACTS_AS_OWNER", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustWorkerCdsEnabled, field: "GUST_WORKER_CDS_ENABLED", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustTopologyReplaceEarly, field: "GUST_TOPOLOGY_REPLACE_EARLY", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustNimbusHistorySecs, field: "GUST_NIMBUS_HISTORY_SECS", class: classGust, def: "3600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}, {is: "NotNull"}}},
 	{key: GustPluginsChildopts, field: "GUST_PLUGINS_CHILDOPTS", class: classGust, def: `"-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`, checks: []check{{is: "IsStringOrStringList"}}},
 	{key: GustPluginsTimeoutSecs, field: "GUST_PLUGINS_TIMEOUT_SECS", class: classGust, def: "30", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
@@ -1674,38 +1677,38 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	335, 332, 333, 331, 334, 330, 329, 226, 225, 517, 516, 224, 453, 423, 312, 313, 314, 425, 368, 481,
 	438, 439, 411, 422, 416, 414, 413, 415, 421, 412, 418, 417, 419, 420, 147, 195, 194, 193, 190, 191,
-	424, 146, 189, 192, 309, 554, 553, 555, 556, 629, 628, 627, 557, 601, 603, 599, 602, 600, 598, 565,
-	624, 564, 566, 605, 618, 569, 567, 568, 604, 570, 574, 573, 571, 572, 521, 611, 612, 610, 552, 576,
-	579, 591, 588, 575, 590, 586, 577, 587, 578, 589, 585, 641, 639, 640, 642, 636, 643, 638, 637, 545,
-	546, 596, 547, 548, 634, 635, 524, 623, 562, 626, 563, 561, 625, 647, 650, 654, 645, 673, 644, 653,
-	656, 663, 664, 666, 667, 646, 669, 657, 672, 670, 660, 648, 649, 655, 651, 652, 671, 658, 659, 665,
-	662, 661, 668, 535, 549, 559, 560, 597, 558, 593, 592, 595, 594, 615, 617, 614, 616, 622, 630, 633,
-	632, 620, 607, 608, 609, 613, 606, 621, 619, 525, 631, 520, 550, 551, 519, 536, 533, 531, 532, 528,
-	530, 529, 526, 527, 534, 537, 543, 544, 523, 538, 540, 541, 539, 542, 522, 583, 580, 584, 582, 581,
-	454, 452, 678, 390, 389, 391, 373, 375, 374, 367, 392, 393, 388, 382, 380, 379, 381, 387, 378, 384,
-	383, 385, 386, 377, 376, 372, 460, 287, 288, 358, 357, 352, 284, 435, 436, 344, 347, 465, 283, 355,
-	343, 286, 337, 339, 338, 440, 350, 233, 293, 354, 348, 154, 346, 153, 294, 231, 437, 518, 285, 349,
-	345, 176, 156, 152, 155, 160, 169, 168, 167, 166, 171, 170, 173, 158, 162, 161, 163, 165, 164, 172,
-	159, 151, 356, 360, 351, 232, 359, 316, 143, 487, 410, 142, 488, 409, 141, 140, 489, 144, 464, 463,
-	462, 461, 455, 459, 457, 458, 456, 336, 328, 490, 289, 291, 290, 227, 491, 315, 468, 492, 493, 494,
-	467, 450, 449, 234, 307, 495, 216, 217, 218, 325, 324, 323, 320, 318, 319, 322, 280, 120, 282, 145,
-	196, 229, 228, 340, 342, 341, 107, 300, 230, 252, 679, 326, 254, 256, 257, 255, 263, 321, 277, 262,
-	261, 259, 258, 266, 274, 273, 272, 271, 264, 276, 270, 269, 265, 275, 268, 267, 260, 253, 213, 471,
-	515, 470, 473, 476, 472, 474, 475, 239, 149, 150, 148, 477, 478, 496, 497, 482, 486, 483, 498, 485,
-	484, 281, 466, 469, 327, 499, 500, 501, 502, 503, 504, 505, 157, 174, 197, 451, 223, 292, 102, 674,
-	675, 506, 301, 507, 238, 237, 508, 302, 205, 203, 304, 305, 306, 235, 202, 303, 207, 212, 209, 208,
-	211, 210, 204, 236, 206, 353, 428, 433, 432, 441, 244, 443, 444, 429, 430, 431, 243, 445, 434, 247,
-	251, 278, 426, 427, 509, 510, 188, 249, 245, 250, 248, 177, 187, 186, 183, 182, 185, 184, 179, 178,
-	181, 180, 246, 299, 279, 295, 201, 442, 198, 296, 298, 297, 7, 310, 311, 25, 46, 24, 23, 111,
-	89, 99, 514, 133, 135, 136, 134, 132, 100, 5, 128, 129, 130, 131, 127, 84, 87, 85, 86, 80,
-	81, 82, 83, 71, 77, 78, 22, 19, 21, 20, 13, 1, 12, 31, 29, 79, 103, 48, 49, 51,
-	50, 98, 90, 92, 91, 72, 73, 9, 121, 54, 55, 53, 2, 3, 115, 114, 104, 139, 63, 62,
-	52, 28, 58, 27, 26, 222, 138, 15, 16, 108, 116, 97, 96, 47, 40, 43, 38, 42, 41, 37,
-	11, 10, 44, 36, 45, 59, 112, 56, 64, 137, 123, 124, 125, 126, 122, 39, 34, 57, 32, 33,
-	65, 67, 68, 66, 109, 110, 113, 18, 4, 95, 220, 88, 94, 93, 105, 106, 214, 219, 215, 221,
-	0, 676, 69, 70, 8, 30, 14, 74, 75, 76, 35, 60, 175, 511, 101, 200, 17, 119, 117, 118,
-	512, 370, 394, 364, 365, 366, 395, 396, 397, 361, 480, 408, 402, 400, 399, 401, 407, 398, 404, 403,
-	405, 406, 371, 362, 369, 363, 513, 317, 241, 240, 242, 308, 6, 199, 61, 446, 448, 447, 677,
+	424, 146, 189, 192, 309, 555, 554, 556, 557, 630, 629, 628, 558, 602, 604, 600, 603, 601, 599, 566,
+	625, 565, 567, 606, 619, 570, 568, 569, 605, 571, 575, 574, 572, 573, 521, 612, 613, 611, 553, 577,
+	580, 592, 589, 576, 591, 587, 578, 588, 579, 590, 586, 642, 640, 641, 643, 637, 644, 639, 638, 545,
+	547, 597, 548, 549, 635, 636, 524, 624, 563, 627, 564, 562, 626, 648, 651, 655, 646, 674, 645, 654,
+	657, 664, 665, 667, 668, 647, 670, 658, 673, 671, 661, 649, 650, 656, 652, 653, 672, 659, 660, 666,
+	663, 662, 669, 535, 550, 560, 561, 598, 559, 594, 593, 596, 595, 616, 618, 615, 617, 623, 631, 634,
+	633, 621, 608, 546, 609, 610, 614, 607, 622, 620, 525, 632, 520, 551, 552, 519, 536, 533, 531, 532,
+	528, 530, 529, 526, 527, 534, 537, 543, 544, 523, 538, 540, 541, 539, 542, 522, 584, 581, 585, 583,
+	582, 454, 452, 679, 390, 389, 391, 373, 375, 374, 367, 392, 393, 388, 382, 380, 379, 381, 387, 378,
+	384, 383, 385, 386, 377, 376, 372, 460, 287, 288, 358, 357, 352, 284, 435, 436, 344, 347, 465, 283,
+	355, 343, 286, 337, 339, 338, 440, 350, 233, 293, 354, 348, 154, 346, 153, 294, 231, 437, 518, 285,
+	349, 345, 176, 156, 152, 155, 160, 169, 168, 167, 166, 171, 170, 173, 158, 162, 161, 163, 165, 164,
+	172, 159, 151, 356, 360, 351, 232, 359, 316, 143, 487, 410, 142, 488, 409, 141, 140, 489, 144, 464,
+	463, 462, 461, 455, 459, 457, 458, 456, 336, 328, 490, 289, 291, 290, 227, 491, 315, 468, 492, 493,
+	494, 467, 450, 449, 234, 307, 495, 216, 217, 218, 325, 324, 323, 320, 318, 319, 322, 280, 120, 282,
+	145, 196, 229, 228, 340, 342, 341, 107, 300, 230, 252, 680, 326, 254, 256, 257, 255, 263, 321, 277,
+	262, 261, 259, 258, 266, 274, 273, 272, 271, 264, 276, 270, 269, 265, 275, 268, 267, 260, 253, 213,
+	471, 515, 470, 473, 476, 472, 474, 475, 239, 149, 150, 148, 477, 478, 496, 497, 482, 486, 483, 498,
+	485, 484, 281, 466, 469, 327, 499, 500, 501, 502, 503, 504, 505, 157, 174, 197, 451, 223, 292, 102,
+	675, 676, 506, 301, 507, 238, 237, 508, 302, 205, 203, 304, 305, 306, 235, 202, 303, 207, 212, 209,
+	208, 211, 210, 204, 236, 206, 353, 428, 433, 432, 441, 244, 443, 444, 429, 430, 431, 243, 445, 434,
+	247, 251, 278, 426, 427, 509, 510, 188, 249, 245, 250, 248, 177, 187, 186, 183, 182, 185, 184, 179,
+	178, 181, 180, 246, 299, 279, 295, 201, 442, 198, 296, 298, 297, 7, 310, 311, 25, 46, 24, 23,
+	111, 89, 99, 514, 133, 135, 136, 134, 132, 100, 5, 128, 129, 130, 131, 127, 84, 87, 85, 86,
+	80, 81, 82, 83, 71, 77, 78, 22, 19, 21, 20, 13, 1, 12, 31, 29, 79, 103, 48, 49,
+	51, 50, 98, 90, 92, 91, 72, 73, 9, 121, 54, 55, 53, 2, 3, 115, 114, 104, 139, 63,
+	62, 52, 28, 58, 27, 26, 222, 138, 15, 16, 108, 116, 97, 96, 47, 40, 43, 38, 42, 41,
+	37, 11, 10, 44, 36, 45, 59, 112, 56, 64, 137, 123, 124, 125, 126, 122, 39, 34, 57, 32,
+	33, 65, 67, 68, 66, 109, 110, 113, 18, 4, 95, 220, 88, 94, 93, 105, 106, 214, 219, 215,
+	221, 0, 677, 69, 70, 8, 30, 14, 74, 75, 76, 35, 60, 175, 511, 101, 200, 17, 119, 117,
+	118, 512, 370, 394, 364, 365, 366, 395, 396, 397, 361, 480, 408, 402, 400, 399, 401, 407, 398, 404,
+	403, 405, 406, 371, 362, 369, 363, 513, 317, 241, 240, 242, 308, 6, 199, 61, 446, 448, 447, 678,
 }
 
 // idleGroups are the keys that have no effect in gust.

@@ -42,6 +42,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/health"
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/patience"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
@@ -90,6 +91,7 @@ type Nimbus struct {
 	events       *eventlog.Log
 	election     *election.Elector
 	detector     *failure.Detector
+	patience     *patience.Judge
 	scheduling   *scheduling.Loop
 	replication  *replication.Controller
 	stateCalls   *states.Service

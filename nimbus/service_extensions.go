@@ -67,6 +67,7 @@ func (n *Nimbus) serveMonitor(p thrift.TProcessor) {
 	monitor.GetOverview.Serve(p, guard.Narrowed(n.guard, n.health.Overview, guard.Overview))
 	monitor.GetFlow.Serve(p, pinned(n, n.autoscaling.Flow))
 	monitor.GetHistory.Serve(p, pinned(n, n.health.History))
+	monitor.GetReplacement.Serve(p, pinned(n, n.patience.Replacement))
 	monitor.GetMarks.Serve(p, guard.Narrowed(n.guard, n.health.Marks, guard.Marks))
 	monitor.GetUsage.Serve(p, guard.Narrowed(n.guard, n.health.Usage, guard.Usages))
 	monitor.ServeUsageReports(p, n.health.ReportUsage)

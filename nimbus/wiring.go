@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/state/discovery"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/autoscaling"
@@ -29,6 +30,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/health"
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/patience"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
@@ -51,6 +53,7 @@ func (n *Nimbus) createParts() {
 		Detection: cfg.Detection, LaunchTimeout: cfg.LaunchTimeout, RecoveryTimeout: cfg.RecoveryTimeout,
 		TaskTimeout: cfg.TaskTimeout, Supervisors: cfg.clients.supervisors,
 	}, n.started)
+	n.patience = patience.New(patience.Config{Conf: cfg.Conf, Sources: config.Sources{StormHome: cfg.StormHome, StormVersion: cfg.Version}})
 	n.scheduling = scheduling.New(scheduling.Config{
 		Blacklist: cfg.Blacklist, Conf: cfg.Conf, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
 		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site, Directory: n.peers, Supervisors: cfg.clients.supervisors,
@@ -106,7 +109,7 @@ func (n *Nimbus) connectParts() {
 	n.detector.Deps = failure.Deps{
 		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,
 		Now: n.now, Isolated: n.election.StepAside,
-		ReadSupervisors: n.scheduling.ReadSupervisors,
+		ReadSupervisors: n.scheduling.ReadSupervisors, Patience: n.patience,
 	}
 	n.scheduling.Deps = scheduling.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Health: n.health, Leader: n.election,
@@ -177,11 +180,15 @@ func (n *Nimbus) connectParts() {
 	n.connectStorage(self)
 }
 
-// connectStorage is connectParts for the parts that store and delete blobs.
+// connectStorage is connectParts for the parts that store, read and delete blobs.
 func (n *Nimbus) connectStorage(self func() cluster.NimbusID) {
 	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self, Unregistered: n.blobsync.Recheck}
 	n.blobsync.Deps = blobsync.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Leader: n.election, Log: n.log, Self: self,
+	}
+	n.patience.Deps = patience.Deps{
+		Model: n.model, Blobs: n.blobs, Detector: n.detector, Leader: n.election, Replication: n.replication, Log: n.log, Now: n.now,
+		Discover: discovery.Discover,
 	}
 	n.cleaner.Deps = cleanup.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, History: n.history, Inbox: n.inbox, Leader: n.election,
@@ -203,6 +210,7 @@ func (n *Nimbus) jobs() []job {
 		n.election,
 		n.scheduling,
 		n.detector,
+		n.patience,
 		n.replication,
 		n.multisite,
 		n.peers,

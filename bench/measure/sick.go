@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -90,7 +91,7 @@ type sickRun struct {
 
 // measureSick takes one sample of a row on a new cluster, because Nimbus remembers earlier faults.
 func (r *Run) measureSick(ctx context.Context, row string) error {
-	shape := rig.Shape{Slots: 2, Conf: []string{"gust.worker.cds.enabled: false"}}.SpacedOut(sickHosts)
+	shape := rig.Shape{Slots: 2, Conf: []string{"gust.worker.cds.enabled: false", gustcluster.ReplacesEarly}}.SpacedOut(sickHosts)
 	s := &sickRun{Run: r, supervisors: map[replica.Peer]int{}}
 	removeSpaces := func() error { return nil }
 	err := r.with(ctx, rig.Three, shape, func(c *rig.Cluster) (err error) {

@@ -130,6 +130,9 @@ func (s *Site) lines(daemon string) []string {
 // TrustsTestNetworks lets in the machines of tests and benchmarks, which are network namespaces.
 const TrustsTestNetworks = "gust.trusted.networks: [10.0.0.0/8, 198.51.100.0/24]"
 
+// ReplacesEarly is for tests that silence a machine and are not about the time for which Nimbus waits for its workers.
+const ReplacesEarly = "gust.topology.replace.early: true"
+
 // hasOtherHosts reports whether the site has a host that is not on loopback. A site that has none runs with the default, as a user's does.
 func (s *Site) hasOtherHosts() bool {
 	hosts := slices.Concat(s.seeds(), s.zooKeeperHosts(), slices.Collect(maps.Values(s.Supervisors)))

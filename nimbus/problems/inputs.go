@@ -77,7 +77,8 @@ type Site struct {
 type Lost struct {
 	ID, Host string
 	Since    time.Time
-	Slots    int
+	// Slots is the number of its workers, and Awaited the number of those that are not to be replaced yet.
+	Slots, Awaited int
 	// Registered is set if its session with ZooKeeper lasts, so that it may still run.
 	Registered bool
 }
@@ -187,6 +188,9 @@ type Worker struct {
 	// this slot.
 	Silence       time.Duration
 	Dead, Started bool
+	// AwaitedFor is the silence up to which it keeps its slot on a lost supervisor, for the reason AwaitedWhy, or 0.
+	AwaitedFor time.Duration
+	AwaitedWhy string
 	// Rebalanced is when a change of its executors or its conf has made it restart, or zero.
 	Rebalanced time.Time
 	// HeapMB is the size of its heap, if it is a Java worker, and MemoryMB all that it may use. HeapAssigned is true if those follow from

@@ -36,8 +36,11 @@ func (l check) site() {
 			What: "the supervisor on " + cmp.Or(s.Host, s.ID) + " is lost", Why: "it gives no sign of life; no work is left on it",
 			Advice: "check the machine and its network, and start the supervisor again",
 		}
-		if s.Slots > 0 {
-			p.Severity, p.Why = monitor.Critical, "it gives no sign of life, and no other has room for its "+count(s.Slots, "worker")
+		if s.Slots > s.Awaited {
+			p.Severity = monitor.Critical
+			p.Why = "it gives no sign of life, and no other has room for its " + count(s.Slots-s.Awaited, "worker")
+		} else if s.Awaited > 0 {
+			p.Why = "it gives no sign of life; Nimbus still waits for " + count(s.Awaited, "worker") + " that may lose results"
 		}
 		l.add(nil, p)
 	}
@@ -240,6 +243,11 @@ func (l check) worker(t *Topology, w *Worker) {
 		Since: l.Now.Add(-w.Silence).UnixMilli(), What: name + " is dead", Advice: "read its worker.log and the supervisor's log",
 	}
 	switch waited := l.Now.Sub(w.Placed); {
+	case w.AwaitedFor > 0:
+		p.Severity = monitor.Warning
+		p.What = name + " is silent, and Nimbus waits for it"
+		p.Why = fmt.Sprintf("its machine may only be frozen, so it may be silent for %v, because %s", w.AwaitedFor, w.AwaitedWhy)
+		p.Advice = "check the machine; gust explain " + t.word() + " says how such a worker is replaced sooner"
 	case w.Lost:
 		p.Why, p.Advice = "its supervisor is lost", "bring the supervisor back, or add one with a free slot"
 	case t.isHeldByFailure(): // The problem of its version says so.

@@ -77,6 +77,8 @@ const (
 	GetFlow Call = "getGustFlow1"
 	// GetHistory returns the recent rates of a topology or component.
 	GetHistory Call = "getGustHistory1"
+	// GetReplacement returns when the workers of a topology are replaced if their machine is silent.
+	GetReplacement Call = "getGustReplacement1"
 	// GetMarks returns values from which a client can tell whether the other answers have changed.
 	GetMarks Call = "getGustMarks1"
 	// GetUsage returns the measured CPU and memory of workers.

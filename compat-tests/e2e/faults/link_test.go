@@ -19,7 +19,7 @@ import (
 // TestBrokenLink has a supervisor that Nimbus does not hear, and another one that does.
 func TestBrokenLink(t *testing.T) {
 	network := netns.New(t, supA, supB)
-	o := gustcluster.Options{Dir: t.TempDir(), Slots: 1}
+	o := gustcluster.Options{Dir: t.TempDir(), Slots: 1, More: []string{gustcluster.ReplacesEarly}}
 	network.Place(&o)
 	s := open(t, o)
 	for _, name := range []string{gustcluster.ZooKeeper, gustcluster.Nimbus, supA} {

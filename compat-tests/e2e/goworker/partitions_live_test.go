@@ -47,7 +47,7 @@ func newParted(t *testing.T, conf ...string) *parted {
 	o := gustcluster.Options{
 		Dir: dir, Slots: 2, JVMs: gustcluster.NoJVMs,
 		Standbys: map[string]string{gustcluster.Nimbus: hosts[gustcluster.Nimbus], "second": hosts["second"]},
-		More:     append(conf, "gust.worker.cds.enabled: false", "blacklist.scheduler.tolerance.count: 1000"),
+		More:     append(conf, "gust.worker.cds.enabled: false", "blacklist.scheduler.tolerance.count: 1000", gustcluster.ReplacesEarly),
 	}
 	network.Place(&o)
 	s := gustcluster.Prepare(t, o)

@@ -81,6 +81,7 @@ func machineOptions(t *testing.T, newMemory func(*testing.T) string, dir string,
 		o.MoreOf[name] = []string{`gust.state.dir: "` + memory + `"`}
 	}
 	if network != nil {
+		o.More = append(o.More, gustcluster.ReplacesEarly)
 		network.Place(&o)
 	}
 	return o

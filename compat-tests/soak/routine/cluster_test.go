@@ -66,6 +66,7 @@ func (c *cluster) siteOptions(name string, port int, peer string, peerPort int) 
 	certificate, key := sites.Files(c.dir, name)
 	peerCertificate, _ := sites.Files(c.dir, peer)
 	return gustcluster.Options{Dir: filepath.Join(c.dir, name), Binary: *binary, Slots: 4, JVMs: gustcluster.NoJVMs, More: []string{
+		gustcluster.ReplacesEarly,
 		`worker.childopts: "-Xmx%HEAP-MEM%m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`,
 		"gust.site.name: " + name,
 		"gust.site.certificate: " + certificate,

@@ -114,7 +114,7 @@ func newWard(t *testing.T, seed uint64) *ward {
 	o := gustcluster.Options{
 		Dir: t.TempDir(), Slots: 3, Center: w.network.Center, Supervisors: w.network.Hosts, Under: w.network.Under(),
 		Local: map[string]string{}, MoreOf: map[string][]string{},
-		More: []string{`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false"},
+		More: []string{`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false", gustcluster.ReplacesEarly},
 	}
 	kinds := []string{gustcluster.ZooKeeper, gustcluster.Nimbus, gustcluster.Supervisor}
 	ports, err := testbed.Ports(len(kinds))

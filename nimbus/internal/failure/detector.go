@@ -6,6 +6,7 @@ package failure
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -13,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 // Config holds the settings of a Detector. The fields of nimbus.Config describe them.
@@ -37,6 +39,8 @@ type Deps struct {
 
 	// Isolated, if not nil, is called when this leader seems to be cut off from all supervisors. It must not block.
 	Isolated func()
+	// Patience may be nil, in which case no worker is awaited.
+	Patience Patience
 	// ReadSupervisors has the registrations read again, and returns at once.
 	ReadSupervisors func()
 }
@@ -49,6 +53,11 @@ type Events interface {
 // Leader is what this package needs from package election.
 type Leader interface {
 	Ready() bool
+}
+
+// Patience is what this package needs from package patience.
+type Patience interface {
+	Stakes(t *model.Topology) map[string]monitor.Stake
 }
 
 // Replication is what this package needs from package replication.
@@ -72,6 +81,9 @@ type Detector struct {
 	late lateBeats
 	// suspects passes supervisors from Poll to Run, which probes them.
 	suspects chan map[string]bool
+	// watched does the same for the supervisors of awaited workers, and awaited has those workers.
+	watched chan map[string]bool
+	awaited atomic.Pointer[map[model.WorkerID]model.Wait]
 	// lastPoll reveals a pause of this process. Only the scheduling loop's goroutine uses it.
 	lastPoll time.Time
 	// excused is when there was last no supervisor to hear, or Isolated was called. The same goroutine uses it.
@@ -82,5 +94,5 @@ type Detector struct {
 
 // New returns a Detector that counts silence from now on. It starts nothing.
 func New(cfg Config, now time.Time) *Detector {
-	return &Detector{cfg: cfg, heartbeats: newHeartbeats(now), suspects: make(chan map[string]bool)}
+	return &Detector{cfg: cfg, heartbeats: newHeartbeats(now), suspects: make(chan map[string]bool), watched: make(chan map[string]bool)}
 }

@@ -8,6 +8,9 @@
 // probes its workers' ports and asks the witnesses. A dead supervisor process or a broken link to Nimbus therefore does not move
 // running executors. While the cluster is overloaded, the timeout is longer (overload.go).
 //
+// The workers of a lost supervisor are dead at once, except for those that would lose results and may only be frozen. They get Storm's
+// time, unless their machine refuses their ports meanwhile (patience.go).
+//
 // Nothing here is stored. A new leader starts with no heartbeats and gives every supervisor time to report. Silence during a pause
 // of Nimbus's own process does not count. nimbus/DESIGN.md has all the rules.
 package failure

@@ -21,6 +21,8 @@ type beat struct {
 	seen time.Time
 	// answered is when its worker last accepted a connection.
 	answered time.Time
+	// refused is when its machine last refused a connection to its worker.
+	refused time.Time
 }
 
 // hear records a heartbeat with the worker's timestamp.
@@ -58,6 +60,8 @@ type heartbeats struct {
 	reached map[string]time.Time
 	// missed holds when a witness last answered that it cannot reach each supervisor.
 	missed map[string]time.Time
+	// waking holds until when each supervisor that has returned IsWaking.
+	waking map[string]time.Time
 	// started is the time of the takeover, from which the start-up grace is measured.
 	started time.Time
 	// stoodBy is for how long the cluster was known to have been running at the takeover.
@@ -77,6 +81,7 @@ func newHeartbeats(now time.Time) *heartbeats {
 		supervisors: map[string]time.Time{},
 		reached:     map[string]time.Time{},
 		missed:      map[string]time.Time{},
+		waking:      map[string]time.Time{},
 		started:     now,
 		since:       now,
 	}
@@ -95,6 +100,7 @@ func (l *heartbeats) Reset(now time.Time, stoodBy time.Duration) {
 	clear(l.rosters)
 	clear(l.reached)
 	clear(l.missed)
+	clear(l.waking)
 	l.started, l.since, l.stoodBy = now, now, stoodBy
 }
 
@@ -181,7 +187,7 @@ func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
 		}
 	}
 	// A witness may answer about a supervisor that has sent no heartbeat, or that is already forgotten.
-	for _, answers := range []map[string]time.Time{l.reached, l.missed} {
+	for _, answers := range []map[string]time.Time{l.reached, l.missed, l.waking} {
 		maps.DeleteFunc(answers, func(node string, _ time.Time) bool { return !keep(node) })
 	}
 	for _, slots := range l.deaths {

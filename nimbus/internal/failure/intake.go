@@ -93,6 +93,9 @@ func (fd *Detector) knowsSupervisor(id string) bool {
 // supervisorReturned gives the executors of a supervisor that has returned a new launch grace, and requests a scheduling pass.
 func (fd *Detector) supervisorReturned(node string, silence time.Duration) {
 	now := fd.Now()
+	if slices.ContainsFunc(fd.Model.All(), func(t *model.Topology) bool { return t.RunsOn(node) }) {
+		fd.noteWaking(node, now.Add(min(silence, fd.cfg.TaskTimeout)))
+	}
 	fd.Events.Add(cluster.Event{
 		Kind: cluster.SupervisorBack, Supervisor: node, Host: fd.Model.HostOf(node), Why: fmt.Sprintf("it was silent for %v", silence.Round(100*time.Millisecond)),
 	})

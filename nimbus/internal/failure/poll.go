@@ -36,7 +36,8 @@ func (fd *Detector) Poll() (j model.Verdict, ok bool) {
 	}
 	fd.checkOverload(now)
 	j = fd.Verdict(now)
-	fd.suspect(fd.withUnreported(j.Suspects, now))
+	offer(fd.suspects, fd.withUnreported(j.Suspects, now))
+	fd.watch(j.Awaited)
 	fd.checkIsolation(now)
 	return j, true
 }
@@ -66,6 +67,7 @@ func (fd *Detector) Verdict(now time.Time) model.Verdict {
 	topologies := fd.Model.All()
 	j := detect(topologies, present, fd.heartbeats, l, now)
 	fd.withholdDoubtful(j, topologies, now)
+	j = withPatience(j, topologies, fd.Patience, fd.heartbeats, l, now)
 	addWithheld(j, topologies, fd.Model.WithheldSlots())
 	j = fd.withUnlaunchable(j, topologies, now)
 	j = withDepartures(j, topologies, fd.Model.Departures())

@@ -7,10 +7,13 @@ package failure
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net"
 	"slices"
 	"strconv"
+	"sync"
+	"syscall"
 	"time"
 
 	"go.uber.org/zap"
@@ -32,27 +35,44 @@ type worker struct {
 	executors []storm.ExecutorID
 }
 
-// suspect hands suspects to Run, unless a probe is already in progress.
-func (fd *Detector) suspect(nodes map[string]bool) {
+// offer hands supervisors to Run, unless their last probe is still in progress.
+func offer(to chan<- map[string]bool, nodes map[string]bool) {
 	if len(nodes) == 0 {
 		return
 	}
 	select {
-	case fd.suspects <- nodes:
+	case to <- nodes:
 	default:
 	}
 }
 
-// Run probes the suspects that Poll finds, until ctx ends.
-func (fd *Detector) Run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case nodes := <-fd.suspects:
-			fd.probe(ctx, nodes)
-		}
+// watch publishes the awaited workers and has their machines probed, because one that has rebooted answers that they have ended.
+func (fd *Detector) watch(awaited map[model.WorkerID]model.Wait) {
+	fd.awaited.Store(&awaited)
+	nodes := map[string]bool{}
+	for worker := range awaited {
+		nodes[worker.Slot.Node] = true
 	}
+	offer(fd.watched, nodes)
+}
+
+// Run probes the supervisors that Poll finds, until ctx ends. The suspects have a goroutine of their own, because their probes must not wait.
+func (fd *Detector) Run(ctx context.Context) error {
+	var group sync.WaitGroup
+	for _, offers := range []<-chan map[string]bool{fd.suspects, fd.watched} {
+		group.Go(func() {
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case nodes := <-offers:
+					fd.probe(ctx, nodes)
+				}
+			}
+		})
+	}
+	group.Wait()
+	return ctx.Err()
 }
 
 // probe connects to the workers of the suspects and asks witnesses about them, and records every sign of life. Those come before the
@@ -64,8 +84,11 @@ func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 	for _, w := range workersOn(fd.Model.All(), suspects) {
 		group.Go(func() error {
 			conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", w.addr)
+			if errors.Is(err, syscall.ECONNREFUSED) {
+				fd.refused(w.topology, w.executors, fd.Now())
+			}
 			if err != nil {
-				return nil //nolint:nilerr // A refused connection only means no sign of life.
+				return nil //nolint:nilerr // A failed connection only means no sign of life.
 			}
 			_ = conn.Close() // Nothing was sent.
 			fd.answered(w.topology, w.executors, fd.cfg.TaskTimeout, fd.Now())

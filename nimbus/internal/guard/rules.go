@@ -135,14 +135,15 @@ func (g *Guard) ownRules() map[extension.Call]authz.Rule {
 		extension.Drain:       {Name: "drain", Operation: authz.Administer, Tokens: authz.NoTokens, Changes: true},
 		extension.GetMachines: {Name: "getMachines", Operation: authz.SeeCluster},
 
-		extension.GetFlow:     {Name: "getFlow", Operation: authz.SeeTopology, Target: queried},
-		extension.GetHistory:  {Name: "getHistory", Operation: authz.SeeTopology, Target: queried},
-		extension.GetOverview: {Name: "getOverview", Operation: authz.SeeCluster},
-		extension.GetMarks:    {Name: "getMarks", Operation: authz.SeeCluster},
-		extension.GetUsage:    {Name: "getUsage", Operation: authz.SeeCluster},
-		extension.GetEvents:   {Name: "getEvents", Operation: authz.SeeCluster},
-		extension.GetStates:   {Name: "getStates", Operation: authz.SeeCluster},
-		extension.GetSites:    {Name: "getSites", Operation: authz.SeeCluster},
+		extension.GetFlow:        {Name: "getFlow", Operation: authz.SeeTopology, Target: queried},
+		extension.GetReplacement: {Name: "getReplacement", Operation: authz.SeeTopology, Target: queried},
+		extension.GetHistory:     {Name: "getHistory", Operation: authz.SeeTopology, Target: queried},
+		extension.GetOverview:    {Name: "getOverview", Operation: authz.SeeCluster},
+		extension.GetMarks:       {Name: "getMarks", Operation: authz.SeeCluster},
+		extension.GetUsage:       {Name: "getUsage", Operation: authz.SeeCluster},
+		extension.GetEvents:      {Name: "getEvents", Operation: authz.SeeCluster},
+		extension.GetStates:      {Name: "getStates", Operation: authz.SeeCluster},
+		extension.GetSites:       {Name: "getSites", Operation: authz.SeeCluster},
 
 		// CheckStates decides these.
 		extension.ReadState:   {Name: "readState", Tokens: authz.NoTokens},

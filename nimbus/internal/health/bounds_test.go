@@ -69,6 +69,8 @@ func TestARecordedProblemIsForgotten(t *testing.T) {
 // silentDetector has heard from no supervisor.
 type silentDetector struct{ Detector }
 
+func (silentDetector) Awaited(model.WorkerID) (model.Wait, bool) { return model.Wait{}, false }
+
 func (silentDetector) SupervisorSilence(string, time.Time) (time.Duration, bool) { return 0, false }
 
 func TestALostSupervisorIsForgottenOnceItHasNoSlots(t *testing.T) {

@@ -174,9 +174,27 @@ func (hm *Monitor) findLost(s *clusterInputs, used map[string]map[int64]bool) {
 			hm.lost.Delete(id)
 			continue
 		}
+		lost.Awaited = hm.awaitedOn(lost.ID)
 		s.lost[lost.ID] = true
 		s.Lost = append(s.Lost, lost)
 	}
+}
+
+// awaitedOn counts the workers of a lost supervisor for which Nimbus still waits.
+func (hm *Monitor) awaitedOn(node string) int {
+	awaited := map[model.WorkerID]bool{}
+	for _, t := range hm.Model.All() {
+		for _, at := range t.LocalSlots() {
+			if at.Node != node {
+				continue
+			}
+			worker := model.WorkerID{Topology: t.ID, Slot: model.SlotOf(at)}
+			if _, ok := hm.Detector.Awaited(worker); ok {
+				awaited[worker] = true
+			}
+		}
+	}
+	return len(awaited)
 }
 
 // deadAfter returns the silence after which a problem is shown. It is twice the detection timeout, so that the failure detector acts
@@ -419,6 +437,10 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, k *tracked,
 			Supervisor: w.Supervisor, Host: w.Host, Port: w.Port, Placed: placed, Silence: silence,
 			Dead:    silence >= hm.workerDeadAfter(t, supervisors[w.Supervisor]),
 			Started: hm.Detector.HeardSince(t.ID, id, placed), Lost: around.lost[w.Supervisor], Rebalanced: k.rebalanced[slot],
+		}
+		if wait, ok := hm.Detector.Awaited(model.WorkerID{Topology: t.ID, Slot: slot}); ok {
+			p.AwaitedFor = wait.Limit
+			p.AwaitedWhy = wait.Why
 		}
 		p.Restarts = k.meter.Restarts(w, model.Later(placed, p.Rebalanced), around.Now)
 		heapMB := cmp.Or(int64(math.Ceil(w.OnHeap)), t.Code.Conf.Int(config.WorkerHeapMemoryMb, defaultHeapMB))

@@ -78,6 +78,7 @@ type Blobs interface {
 
 // Detector is what this package needs from package failure.
 type Detector interface {
+	Awaited(worker model.WorkerID) (model.Wait, bool)
 	DeathsOf(topology string, slot model.Slot, now time.Time) model.WorkerDeaths
 	HeardSince(topology string, id storm.ExecutorID, moment time.Time) bool
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)

@@ -26,6 +26,44 @@ type Verdict struct {
 	Unlaunchable map[string]bool
 	// Dead holds the executors that must be placed again, by topology id.
 	Dead map[string]map[storm.ExecutorID]bool
+	// Awaited holds the workers of lost supervisors that are not in Dead yet, because results may be only in their memory.
+	Awaited map[WorkerID]Wait
+	// Provisos is indexed by topology id.
+	Provisos map[string]Proviso
+}
+
+// WorkerID names a worker by its topology's id and its slot.
+type WorkerID struct {
+	Topology string
+	Slot     Slot
+}
+
+// Wait describes a worker that gets Storm's time.
+type Wait struct {
+	// Limit is the silence after which it is replaced.
+	Limit time.Duration
+	// Why names one of its components, and says what that would lose.
+	Why string
+}
+
+// Proviso is the condition on which some executors of a topology are dead before Storm's time. Placing them must restart no worker that
+// would lose results, as a scheduler does when it is short of slots.
+type Proviso struct {
+	// Early holds those executors.
+	Early map[storm.ExecutorID]bool
+	// Spared holds the slots of those workers.
+	Spared map[Slot]bool
+}
+
+// WithoutEarly returns the verdict in which the executors of all provisos are alive.
+func (j Verdict) WithoutEarly() Verdict {
+	j.Dead = maps.Clone(j.Dead)
+	for topology, p := range j.Provisos {
+		dead := maps.Clone(j.Dead[topology])
+		maps.DeleteFunc(dead, func(id storm.ExecutorID, _ bool) bool { return p.Early[id] })
+		j.Dead[topology] = dead
+	}
+	return j
 }
 
 // IsDead reports whether an executor must be placed again.
@@ -33,7 +71,8 @@ func (j Verdict) IsDead(topology string, id storm.ExecutorID) bool { return j.De
 
 // Equal reports whether two verdicts lead to the same placement. It ignores suspects.
 func (j Verdict) Equal(other Verdict) bool {
-	return maps.Equal(j.Lost, other.Lost) && maps.EqualFunc(j.Dead, other.Dead, maps.Equal[map[storm.ExecutorID]bool, map[storm.ExecutorID]bool])
+	sameProvisos := maps.EqualFunc(j.Provisos, other.Provisos, func(a, b Proviso) bool { return maps.Equal(a.Early, b.Early) && maps.Equal(a.Spared, b.Spared) })
+	return sameProvisos && maps.Equal(j.Lost, other.Lost) && maps.EqualFunc(j.Dead, other.Dead, maps.Equal[map[storm.ExecutorID]bool, map[storm.ExecutorID]bool])
 }
 
 // WorkerDeaths is a supervisor's latest report on the workers of one slot, in this process's time. It is immutable.

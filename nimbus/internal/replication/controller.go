@@ -52,6 +52,7 @@ type Detector interface {
 	DeathsOf(topology string, slot model.Slot, now time.Time) model.WorkerDeaths
 	HeardSince(topology string, id storm.ExecutorID, moment time.Time) bool
 	InDoubt(node string, now time.Time) bool
+	IsWaking(node string, now time.Time) bool
 	Overdue(node string, registered bool, now time.Time) bool
 	PeerSilence(node string, now time.Time) time.Duration
 	PollInterval() time.Duration

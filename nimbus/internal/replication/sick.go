@@ -68,11 +68,25 @@ func (t *symptomTable) current(now time.Time) map[string]monitor.Symptoms {
 	return reports
 }
 
+// withoutWaking removes from reports the connections that may still be stuck because a machine was frozen, and for which its workers or their
+// peers would be moved. It returns the same map.
+func withoutWaking(reports map[string]monitor.Symptoms, isWaking func(node string) bool) map[string]monitor.Symptoms {
+	for node, report := range reports {
+		if isWaking(node) {
+			report.Contacts = nil
+			report.Workers = nil
+		}
+		report.Workers = slices.DeleteFunc(slices.Clone(report.Workers), func(l monitor.WorkerLink) bool { return isWaking(l.Supervisor) })
+		reports[node] = report
+	}
+	return reports
+}
+
 // assess updates the cases, restricts the supervisors that are set aside, and publishes the faults. It reports whether the replicas have
 // to be placed again.
 func (rc *Controller) assess(s *recordSet, infos map[string]*storm.SupervisorInfo, live []replica.Candidate) (changed bool) {
 	now := rc.Now()
-	reports := rc.symptoms.current(now)
+	reports := withoutWaking(rc.symptoms.current(now), func(node string) bool { return rc.Detector.IsWaking(node, now) })
 	c := sickness.Cluster{Timeout: rc.Detector.Timeout()}
 	for _, host := range live {
 		if _, registered := s.peers[string(host.Peer)]; registered {

@@ -281,3 +281,5 @@ func (w *world) DeathsOf(id string, _ model.Slot, now time.Time) model.WorkerDea
 	}
 	return model.WorkerDeaths{Times: slices.Repeat([]time.Time{now}, 10), Why: "it is broken"}
 }
+
+func (*world) IsWaking(string, time.Time) bool { return false }

@@ -95,7 +95,8 @@ func (sl *Loop) passWithPlugin(ctx context.Context, fromScratch string) error {
 		}
 	}
 	now, topologies := sl.Now(), sl.Model.All()
-	j := sl.Detector.Verdict(now)
+	found := sl.Detector.Verdict(now)
+	j := found.WithoutEarly() // The plug-in cannot be asked again if it breaks a proviso.
 	if !all && !slices.ContainsFunc(topologies, func(t *model.Topology) bool { return sl.byPlugin(t) && sl.needsWork(t, j) }) {
 		sl.Plugin.ReportIdle()
 		return nil
@@ -105,8 +106,9 @@ func (sl *Loop) passWithPlugin(ctx context.Context, fromScratch string) error {
 		sl.reserveTarget(&in, topologies)
 	}
 	if all {
-		sl.reportLost(sl.verdict, j)
-		sl.verdict, in.Blacklist = j, sl.faults()
+		sl.reportLost(sl.verdict, found)
+		sl.verdict = found
+		in.Blacklist = sl.faults()
 		out, err := scheduler.Schedule(in) // Only its blacklist is used, from which it releases supervisors if slots are short.
 		if err != nil {
 			return err

@@ -66,7 +66,7 @@ func (sl *Loop) passOnce(ctx context.Context, fromScratch string) (again bool, e
 	}
 	in.Blacklist = sl.faults()
 	sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
-	out, err := sl.scheduleAroundTarget(&in, topologies, j)
+	out, err := sl.scheduleWithProvisos(&in, topologies, j)
 	if err != nil {
 		return false, err
 	}

@@ -140,7 +140,7 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromS
 	return event
 }
 
-// reportLost reports the supervisors that are lost now but were not in the previous verdict.
+// reportLost reports the supervisors that are lost now, and the workers that are awaited now, but were not in the previous verdict.
 func (sl *Loop) reportLost(before, now model.Verdict) {
 	for _, node := range slices.Sorted(maps.Keys(now.Lost)) {
 		if before.Lost[node] {
@@ -152,6 +152,16 @@ func (sl *Loop) reportLost(before, now model.Verdict) {
 		sl.Events.Add(cluster.Event{
 			Kind: cluster.SupervisorLost, Supervisor: node, Host: host,
 			Why: fmt.Sprintf("neither it nor its workers gave a sign of life for %v", sl.Detector.Timeout()),
+		})
+	}
+	for worker, wait := range now.Awaited {
+		if _, known := before.Awaited[worker]; known {
+			continue
+		}
+		host := sl.Model.HostOf(worker.Slot.Node)
+		sl.Events.Add(cluster.Event{
+			Kind: cluster.WorkerAwaited, Topology: worker.Topology, Supervisor: worker.Slot.Node, Host: host,
+			Why: fmt.Sprintf("the worker on port %d may be silent for %v, because %s", worker.Slot.Port, wait.Limit, wait.Why),
 		})
 	}
 }

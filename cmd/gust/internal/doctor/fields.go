@@ -8,8 +8,9 @@ import (
 	"context"
 	"strings"
 
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/blobs"
+	"github.com/gust-stream/gust/internal/state/discovery"
 )
 
 // checkFields has a finding for each topology with Java components. Storm loses the same fields, so none of them is a difference.
@@ -26,8 +27,8 @@ func (s snapshot) checkFields(ctx context.Context, in Input) (findings []Finding
 			return append(findings, f), state
 		}
 		report := discovery.Discover(ctx, discovery.Input{
-			Nimbus: nimbus, OnStorm: s.confFault == nil && !s.isGust(), ID: t.summary.ID, Conf: t.conf, Topology: t.system,
-			Sources: in.Sources, Progress: in.Progress,
+			OnStorm: s.confFault == nil && !s.isGust(), ID: t.summary.ID, Conf: t.conf, Topology: t.system,
+			Sources: in.Sources, Download: blobs.Client{Nimbus: nimbus, Progress: in.Progress}.SaveJar,
 			Downloaded: func(jars []string) { findings = append(findings, checkLinkage(t, jars, in)...) },
 		})
 		_ = nimbus.Close() // All answers have been read.

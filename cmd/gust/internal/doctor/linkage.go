@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/linkage"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/stormversion"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
+	"github.com/gust-stream/gust/internal/state/discovery"
 )
 
 // checkLinkage returns at most one finding, given the topology's JARs.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
+	"github.com/gust-stream/gust/internal/state/discovery"
 )
 
 // Verdict is the result of one check.

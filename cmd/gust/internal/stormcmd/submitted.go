@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/discovery"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 

@@ -20,14 +20,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcmd"
 	"github.com/gust-stream/gust/cmd/gust/internal/submit"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/format/termtext"
-	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/internal/state/discovery"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -51,6 +50,8 @@ type explained struct {
 	FastPath *explainedFastPath `json:"fast_path,omitempty"`
 	// Recovery is set for the ackers of a running topology with several workers.
 	Recovery *explainedRecovery `json:"recovery,omitempty"`
+	// SilentMachine is set for the spouts and bolts of a running topology.
+	SilentMachine *explainedSilence `json:"silent_machine,omitempty"`
 	// Kafka is set for a Kafka spout that feeds kept state.
 	Kafka *explainedKafka `json:"kafka,omitempty"`
 	// Leaving has the component's streams that leave their site.
@@ -79,6 +80,9 @@ state, it says what may count twice.
 
 For a running topology with several workers, it says whether the tuples that are lost with a worker
 fail early.
+
+For a running topology, it says after how many seconds the workers of a silent machine are replaced,
+and why.
 
 For a topology in several sites, it lists the streams that leave each site.
 
@@ -188,7 +192,7 @@ func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimb
 	}
 	var fields discovery.Report
 	if !flags.none {
-		if fields, err = discoverFields(s, cmd, relay.Over(nimbus.Client_()), discovery.Input{Nimbus: nimbus, ID: id, Conf: conf, Topology: system}); err != nil {
+		if fields, err = discoverFields(s, cmd, nimbus, discovery.Input{ID: id, Conf: conf, Topology: system}); err != nil {
 			return err
 		}
 	}
@@ -199,6 +203,7 @@ func explainRunning(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimb
 	found := findings{fields: fields, fast: fastPathOf(conf), kafka: kafkaSpoutsOf(ctx, nimbus, id, conf, system), leaving: leavingNow(&flow)}
 	found.allFields = flags.all
 	found.recovery = recoveryOf(conf, &flow, hasAckers(system))
+	found.silence, _ = monitor.GetReplacement.Ask(ctx, nimbus.NimbusClient, monitor.Query{ID: id}) // Storm and older releases lack the call.
 	return printPlan(s, cmd.OutOrStdout(), plan, system, found)
 }
 
@@ -210,6 +215,7 @@ type findings struct {
 	kafka     map[string]*explainedKafka
 	leaving   []leavingStream
 	recovery  *explainedRecovery
+	silence   monitor.Replacement
 }
 
 // needsJar says whether the reasons lie in the JAR.
@@ -260,7 +266,7 @@ func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Re
 func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.StormTopology, found findings) error {
 	stages, order := explainStages(t)
 	if len(order) > 0 && !s.JSON {
-		return printStages(out, stages, order, plan.Components[order[0]].Reason)
+		return errors.Join(printStages(out, stages, order, plan.Components[order[0]].Reason), printSilence(out, found.silence))
 	}
 	var rows []explained
 	for _, id := range slices.SortedFunc(maps.Keys(plan.Components), func(a, b string) int {
@@ -275,6 +281,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 		c := plan.Components[id]
 		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason, Stage: stages[id], Leaving: leavingFrom(found.leaving, id)}
 		row.Kafka = found.kafka[id]
+		row.SilentMachine = silenceOf(found.silence, id)
 		if c.Child != nil {
 			row.Command = c.Child.Command
 		}
@@ -298,7 +305,7 @@ func printPlan(s *command.Settings, out io.Writer, plan engine.Plan, t *storm.St
 		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, withUserClass(r.Reason, t.Bolts[r.Component]))
 	}
 	return errors.Join(table.Flush(), printLeaving(out, found.leaving), printFastPath(out, rows), printRecovery(out, rows),
-		printKafkaSpouts(out, rows), printFields(out, found.fields, found.allFields))
+		printSilence(out, found.silence), printKafkaSpouts(out, rows), printFields(out, found.fields, found.allFields))
 }
 
 // isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.

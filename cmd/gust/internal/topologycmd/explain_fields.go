@@ -11,12 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cmd/gust/internal/command"
-	"github.com/gust-stream/gust/cmd/gust/internal/discovery"
 	"github.com/gust-stream/gust/cmd/gust/internal/doctor"
+	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/blobs"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/errcode"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/internal/state/discovery"
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -33,18 +35,18 @@ type explainedState struct {
 }
 
 // discoverFields completes the input with what this machine and Nimbus say about themselves.
-func discoverFields(s *command.Settings, cmd *cobra.Command, states relay.Caller, in discovery.Input) (_ discovery.Report, err error) {
+func discoverFields(s *command.Settings, cmd *cobra.Command, nimbus *leader.Nimbus, in discovery.Input) (_ discovery.Report, err error) {
 	if _, in.Sources, err = s.Load(); err != nil {
 		return discovery.Report{}, err
 	}
-	if text, err := in.Nimbus.GetNimbusConf(cmd.Context()); err == nil { // Not every user may read it.
+	if text, err := nimbus.GetNimbusConf(cmd.Context()); err == nil { // Not every user may read it.
 		conf, err := config.ParseJSON([]byte(text))
 		in.OnStorm = err == nil && !doctor.IsGust(conf)
 	}
-	in.Progress = cmd.ErrOrStderr()
+	in.Download = blobs.Client{Nimbus: nimbus, Progress: cmd.ErrOrStderr()}.SaveJar
 	report := discovery.Discover(cmd.Context(), in)
 	if in.Conf[config.GustStateFields] != nil && !in.OnStorm {
-		report.AddCosts(cmd.Context(), states, relay.Scope{Topology: in.Conf.String(config.TopologyName, "")})
+		report.AddCosts(cmd.Context(), relay.Over(nimbus.Client_()), relay.Scope{Topology: in.Conf.String(config.TopologyName, "")})
 	}
 	return report, cmd.Context().Err()
 }

@@ -50,7 +50,7 @@ func start(t *testing.T, bytes int64, conf ...string) *cluster {
 	}
 	c.Cluster = rig.Start(t, rig.Options{
 		Supervisors: c.names,
-		More:        append([]string{"gust.state.copy.mb.per.sec: 0"}, conf...),
+		More:        append([]string{"gust.state.copy.mb.per.sec: 0", gustcluster.ReplacesEarly}, conf...),
 		Adjust: func(o *gustcluster.Options) {
 			o.JVMs = gustcluster.NoJVMs
 			c.network.Place(o)

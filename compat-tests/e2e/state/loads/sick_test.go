@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// rideOutSettings are those of docs/operate/deploy.md for machines that freeze for up to 30 s.
+// rideOutSettings keep even replicas and sessions in place while a machine freezes for up to 30 s.
 func rideOutSettings() []string {
 	return []string{
 		"gust.nimbus.detection.timeout.secs: 45", "nimbus.task.timeout.secs: 60", "supervisor.worker.timeout.secs: 60",
@@ -68,7 +68,7 @@ func TestFrozenMachinesLoseNothing(t *testing.T) {
 	})
 }
 
-func TestTheDocumentedSettingsRideOutAFreeze(t *testing.T) {
+func TestLongTimeoutsRideOutAFreeze(t *testing.T) {
 	checkTopology(start(t, 16e6, rideOutSettings()...), func(c *cluster, newest func() time.Time) {
 		c.awaitCommit(newest)
 		c.awaitRest()

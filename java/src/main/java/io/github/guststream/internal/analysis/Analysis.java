@@ -244,14 +244,32 @@ public final class Analysis {
 
     /** Returns the fields in which a spout seems to have its only position in its input. One that talks to a server may have it there. */
     public List<String> position() {
-        boolean hasServer = heap.objects().stream().anyMatch(object -> object.role() == Role.CONNECTION && !LOCAL_STREAM.matcher(object.type).matches());
-        if (hasServer || !classes.isOwn(bolt.type)) {
+        if (hasServer() || !classes.isOwn(bolt.type)) {
             return List.of();
         }
-        Stream<String> readers = classes.fields(bolt.type).stream().map(ClassInfo.Field::member).filter(field -> READERS.stream()
-                .anyMatch(reader -> classes.is(field.type(), reader))).map(Member::name);
         Stream<String> state = changedFields().stream().filter(Finding::isSelected).map(Finding::path).filter(path -> !uses().resultCounters().contains(path));
-        return Stream.concat(state, readers).distinct().sorted().toList();
+        return Stream.concat(state, readers()).distinct().sorted().toList();
+    }
+
+    /** Returns the fields that a new worker would lack unless they are kept, and on which a result may depend. */
+    List<String> results() {
+        Stream<String> paths = changedFields().stream().filter(finding -> finding.cause().mayHoldResults()).map(Finding::path);
+        if (!isSpout()) {
+            return paths.distinct().toList();
+        }
+        Set<String> pacing = uses().pacing();
+        Stream<String> position = paths.filter(path -> !pacing.contains(path));
+        // A server delivers the pending records again, but it does not know an offset that the spout counts itself.
+        return (hasServer() ? position.filter(uses()::isNumber) : Stream.concat(position, readers())).distinct().toList();
+    }
+
+    private boolean hasServer() {
+        return heap.objects().stream().anyMatch(object -> object.role() == Role.CONNECTION && !LOCAL_STREAM.matcher(object.type).matches());
+    }
+
+    private Stream<String> readers() {
+        return classes.fields(bolt.type).stream().map(ClassInfo.Field::member).filter(field -> READERS.stream()
+                .anyMatch(reader -> classes.is(field.type(), reader))).map(Member::name);
     }
 
     /** The chain holds the objects from the bolt to the owner of the fields. */

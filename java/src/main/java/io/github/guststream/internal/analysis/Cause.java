@@ -30,5 +30,13 @@ public enum Cause {
     /** The field holds an object that no commit could encode. */
     UNSTORABLE,
     /** The field cannot be kept, and can influence a selected field or an emit. */
-    NEEDED
+    NEEDED;
+
+    /** Reports whether a result can be lost with a field that has this cause and is not kept. */
+    boolean mayHoldResults() {
+        return switch (this) {
+            case TEMPORARY, STATISTIC, TOOLS, CLIENT, KEYED_STATE, CLOCK -> false;
+            default -> true;
+        };
+    }
 }

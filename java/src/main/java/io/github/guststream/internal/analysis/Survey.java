@@ -61,6 +61,7 @@ public final class Survey {
             Analysis analysis = Analysis.of(files, type, serialized);
             String position = analysis.isSpout() ? ",\"position\":" + analysis.position().stream().map(Survey::quote).toList() : "";
             return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + position
+                    + ",\"results\":" + analysis.results().stream().map(Survey::quote).toList()
                     + ",\"input\":" + quote(analysis.inputUse().name().toLowerCase(Locale.ROOT)) + ",\"unknown\":" + unknown(analysis, named) + "}";
         } catch (AnalysisException e) {
             return start + ",\"error\":" + quote(e.getMessage()) + "}";

@@ -22,6 +22,7 @@ record Uses(Flows flows, Set<String> statistics, Set<String> unread, Set<String>
     static final String CLOCK = "it holds a reading of System.nanoTime, which means nothing in another JVM";
 
     private static final Pattern NUMBERS = Pattern.compile("[SIJ]|java/(lang/(Short|Integer|Long)|util/concurrent/atomic/(Atomic(Integer|Long)|LongAdder))");
+    private static final Pattern FLAGS = Pattern.compile("Z|java/(lang/Boolean|util/concurrent/atomic/AtomicBoolean)");
     private static final Storage STORED_EARLIER = Storage.pinned("it is a statistic that was stored earlier; name it in gust.state.fields", List.of());
 
     /** Finds none if the flows are null, or too large. */
@@ -44,6 +45,23 @@ record Uses(Flows flows, Set<String> statistics, Set<String> unread, Set<String>
             return leftOut(finding).because(Cause.STATISTIC, "it is a counter that nothing reads");
         }
         return clockReadings.contains(finding.path()) ? leftOut(finding).because(Cause.CLOCK, CLOCK) : finding;
+    }
+
+    /** Reports whether a field of the component is a whole number. Any field may be one if the code cannot be followed. */
+    boolean isNumber(String name) {
+        return flows == null || NUMBERS.matcher(flows.typeOf(name)).matches();
+    }
+
+    /** Returns a spout's flags and numbers that {@code ack} or {@code fail} changes, and from which nothing is computed that it emits. */
+    Set<String> pacing() {
+        if (flows == null) {
+            return Set.of();
+        }
+        Map<String, Flow> fields = flows.fields();
+        Set<Flow> byResults = flows.decidedBy("ack", "fail");
+        return fields.keySet().stream().filter(name -> isNumber(name) || FLAGS.matcher(flows.typeOf(name)).matches())
+                .filter(name -> byResults.contains(fields.get(name)) && !fields.get(name).reach(Edge.DATA, flows.budget).contains(flows.effect))
+                .collect(Collectors.toSet());
     }
 
     /** The holders of a map's values may not be kept with it, so the values stay on the heap. */

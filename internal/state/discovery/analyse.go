@@ -11,7 +11,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"os/exec"
@@ -20,13 +19,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
-	"github.com/gust-stream/gust/cmd/gust/internal/stormcli/blobs"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/runtimes/jars"
 	"github.com/gust-stream/gust/internal/runtimes/stormhome"
-	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -38,7 +34,6 @@ const (
 
 // Input is a running topology, and what is needed to analyse it.
 type Input struct {
-	Nimbus storm.Nimbus
 	// OnStorm says that Nimbus is Apache Storm's, whose workers ignore gust's keys.
 	OnStorm  bool
 	ID       string
@@ -46,12 +41,11 @@ type Input struct {
 	Topology *storm.StormTopology
 	// Sources has this machine's Storm home.
 	Sources config.Sources
-	// Jars are the topology's JARs on this machine. Without them, they are downloaded from Nimbus.
-	Jars []string
+	// Jars are the topology's JARs on this machine. Without them, Download stores each one's blob in a file.
+	Jars     []string
+	Download func(ctx context.Context, key, path string) error
 	// Downloaded, if not nil, is called with the paths of the JARs while they exist.
 	Downloaded func(paths []string)
-	// Progress gets a line now and then during a long download. It may be nil.
-	Progress io.Writer
 }
 
 // Discover reports on a topology's Java components. If the analysis cannot run, each component has the reason as its Error.
@@ -64,15 +58,19 @@ func Discover(ctx context.Context, in Input) Report {
 			c.named = settings.Components[id]
 		}
 	}
+	var failure error
 	if len(pending) > 0 {
-		if err := analyse(ctx, in, pending); err != nil {
-			for _, c := range pending {
-				c.Error = err.Error()
-			}
+		failure = analyse(ctx, in, pending)
+	}
+	if failure != nil {
+		for _, c := range pending {
+			c.Error = failure.Error()
 		}
 	}
 	judgeEmittedValues(components, in.Topology)
-	return newReport(components, in.Conf, in.Topology, in.OnStorm)
+	report := newReport(components, in.Conf, in.Topology, in.OnStorm)
+	report.Failure = failure
+	return report
 }
 
 func analyse(ctx context.Context, in Input, components []*Component) error {
@@ -108,34 +106,24 @@ func analyse(ctx context.Context, in Input, components []*Component) error {
 	return runAnalysis(ctx, java.Path, append(args, topologyJars...), components)
 }
 
+// JarKeys returns the keys of the blobs that hold a topology's code.
+func JarKeys(id string, t *storm.StormTopology) []string {
+	return slices.Concat([]string{id + "-stormjar.jar"}, t.DependencyJars, t.DependencyArtifacts)
+}
+
 // fetchJars returns the paths of the topology's JARs, which it downloads into a directory if necessary.
 func fetchJars(ctx context.Context, in Input, dir string) (paths []string, _ error) {
 	if in.Jars != nil {
 		return in.Jars, nil
 	}
-	for i, key := range slices.Concat([]string{in.ID + "-" + localstate.TopologyJar}, in.Topology.DependencyJars, in.Topology.DependencyArtifacts) {
+	for i, key := range JarKeys(in.ID, in.Topology) {
 		path := filepath.Join(dir, fmt.Sprint(i, ".jar"))
-		if err := download(ctx, in, key, path); err != nil {
+		if err := in.Download(ctx, key, path); err != nil {
 			return nil, err
 		}
 		paths = append(paths, path)
 	}
 	return paths, nil
-}
-
-func download(ctx context.Context, in Input, key, path string) error {
-	file, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	client := blobs.Client{Nimbus: in.Nimbus, Progress: cmp.Or(in.Progress, io.Discard)}
-	err = client.Download(ctx, key, func() (io.Writer, error) { return file, nil })
-	if _, denied := errors.AsType[*storm.AuthorizationException](err); denied {
-		err = fmt.Errorf("you may not download %s (%w); run this as the topology's owner or as an administrator", key, stormcli.Explain(err))
-	} else if err != nil {
-		err = fmt.Errorf("download %s: %w", key, stormcli.Explain(blobs.Explain(key, err)))
-	}
-	return errors.Join(err, file.Close())
 }
 
 // runAnalysis sends one line for each component, and reads one line of JSON into each.

@@ -145,18 +145,12 @@ func TestWrappedClass(t *testing.T) {
 
 // blobStore has one content for all keys.
 type blobStore struct {
-	storm.Nimbus
 	content []byte
 	refusal error
 }
 
-func (b *blobStore) BeginBlobDownload(context.Context, string) (*storm.BeginDownloadResult_, error) {
-	return &storm.BeginDownloadResult_{}, b.refusal
-}
-
-func (b *blobStore) DownloadBlobChunk(context.Context, string) (chunk []byte, _ error) {
-	chunk, b.content = b.content, nil
-	return chunk, nil
+func (b *blobStore) download(_ context.Context, _, path string) error {
+	return cmp.Or(b.refusal, os.WriteFile(path, b.content, 0o600))
 }
 
 func boltOf(classes ...string) *storm.Bolt {
@@ -187,8 +181,7 @@ func TestDiscover(t *testing.T) {
 		"misspelt": {store: blobStore{content: jars.Demo()}, named: map[string]any{"count": []any{"cuonts"}}, want: []string{
 			`{"count":["counts"]}`, `field cuonts: named in the configuration, but the bolt has no such`, `did you mean "counts"?`,
 		}},
-		"no access":  {store: blobStore{refusal: &storm.AuthorizationException{Msg: "denied"}}, want: []string{"may not download t-1-stormjar.jar"}},
-		"no blob":    {store: blobStore{refusal: &storm.KeyNotFoundException{}}, want: []string{"does not exist"}},
+		"no blob":    {store: blobStore{refusal: os.ErrNotExist}, want: []string{"does not exist"}},
 		"no archive": {store: blobStore{content: []byte("text")}, want: []string{"ZipException"}},
 		"no Java":    {javaHome: t.TempDir(), want: []string{"absent, count, window were not analysed: no Java"}},
 		"no Storm":   {home: t.TempDir(), want: []string{"gust storm-home"}},
@@ -198,7 +191,7 @@ func TestDiscover(t *testing.T) {
 			t.Setenv("TMPDIR", temporary)
 			t.Setenv("JAVA_HOME", cmp.Or(c.javaHome, os.Getenv("JAVA_HOME")))
 			r := Discover(t.Context(), Input{
-				Nimbus: &c.store, ID: "t-1", Conf: config.Conf{config.GustStateFields: c.named}, Topology: topology,
+				Download: c.store.download, ID: "t-1", Conf: config.Conf{config.GustStateFields: c.named}, Topology: topology,
 				Sources: config.Sources{StormHome: cmp.Or(c.home, home)},
 			})
 			wantText(t, r, append(c.want, "gust.state.trident: true", "!__acker")...)

@@ -52,6 +52,8 @@ type Component struct {
 	Unknown map[string][]string `json:"unknown,omitempty"`
 	// Position has the fields in which a spout seems to have its only position in its input.
 	Position []string `json:"position,omitempty"`
+	// Results has the fields with which a result may be lost, unless they are kept.
+	Results []string `json:"results,omitempty"`
 	// Input is "reads", "forwards" or "changes", by what a bolt does with the mutable values in its tuples.
 	Input string `json:"input,omitempty"`
 	// Refusal says why none of its fields can be kept.
@@ -67,6 +69,13 @@ type Component struct {
 
 func (c *Component) skippedByAuto() bool {
 	return slices.ContainsFunc(c.Fields, func(f Field) bool { return f.How == refused })
+}
+
+// Unkept returns those of the Results that the configuration does not keep.
+func (c *Component) Unkept() []string {
+	return slices.DeleteFunc(slices.Clone(c.Results), func(path string) bool {
+		return slices.ContainsFunc(c.Fields, func(f Field) bool { return f.Path == path && f.Kept })
+	})
 }
 
 // missing returns the paths of the fields that the kept ones need, and that are not kept.
@@ -85,6 +94,8 @@ type Report struct {
 	Components map[string]*Component `json:"components"`
 	// Configuration has the keys to set so that more is kept, or kept at a lower cost. Their values include what is kept already.
 	Configuration map[string]any `json:"configuration,omitempty"`
+	// Failure says why the analysis could not run at all, or is nil.
+	Failure error `json:"-"`
 }
 
 // Complete reports whether every component was analysed.
