@@ -34,6 +34,7 @@ config:
   ` + Trusted + `
   worker.childopts: -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
   gust.update.healthy.secs: 3
+  gust.topology.replace.early: true
   topology.spout.wait.progressive.level3.sleep.millis: 10
   topology.bolt.wait.progressive.level3.sleep.millis: 10
   topology.bolt.wait.progressive.level2.count: 1

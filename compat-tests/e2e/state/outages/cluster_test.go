@@ -60,6 +60,7 @@ func start(t *testing.T, workers int, names ...string) *cluster {
 		Supervisors: names,
 		Adjust: func(o *gustcluster.Options) {
 			o.JVMs = workers
+			o.More = append(o.More, gustcluster.ReplacesEarly)
 			c.network.Place(o)
 			for machine, disk := range c.disks {
 				o.Local[machine] = filepath.Join(disk.Dir, machine)
