@@ -54,17 +54,24 @@ func TestAFreezeChangesNoResultOfAPlainWordCount(t *testing.T) {
 	f.rideOut(before[0].Supervisor)
 	f.awaitCounts()
 	f.expectWorkers(before)
-	counts := map[string]int{}
-	seen := map[string]bool{}
-	for _, line := range f.lines("count") {
-		word := line.Cells[0]
-		place := strings.Join(line.Cells[2:], " ")
-		counts[word]++
-		if seen[place] || line.Cells[1] != strconv.Itoa(counts[word]) {
-			t.Fatalf("the line %v is a replay, or its count is not %d", line.Cells, counts[word])
-		}
-		seen[place] = true
-	}
+	f.expectExactCounts()
+}
+
+// The spout's position is only in memory, so the worker waits, and the states of its kept fields must wait with it.
+func TestKeptFieldsBesidePlainOnesOutlastAFreezeAndARestartOfNimbus(t *testing.T) {
+	f := newFreezer(t)
+	f.submitWordCount(conf{"topology.workers": 1, config.GustStateFields: "auto"})
+	f.expectExplained("sentences: 30 s, because its field pending is not kept")
+	before := f.workers()
+	f.rideOut(before[0].Supervisor, func() {
+		testbed.Must(t, f.site.Kill(gustcluster.Nimbus))
+		testbed.Must(t, f.site.StartDaemon(t.Context(), gustcluster.Nimbus))
+	})
+	f.awaitCounts()
+	f.expectWorkers(before)
+	f.expectExactCounts()
+	acked := len(f.lines("sentences"))
+	f.await("further commits", func() bool { return len(f.lines("sentences")) > acked })
 }
 
 func TestAPythonWorkerOutlastsAFreezeAndIsReplacedAfterStormsTime(t *testing.T) {
@@ -170,17 +177,18 @@ func (f freezer) freeze(machine string) (thaw func()) {
 }
 
 // rideOut freezes a machine for freezeLength, and returns when Storm's time has long passed.
-func (f freezer) rideOut(machine string) {
+func (f freezer) rideOut(machine string, meanwhile ...func()) {
 	f.t.Helper()
 	began := time.Now()
 	thaw := f.freeze(machine)
 	f.await("a problem to say that Nimbus waits", func() bool { return strings.Contains(f.problems(), "is silent, and Nimbus waits for it") })
+	f.await("an event to say so", f.hasAwaited)
+	for _, do := range meanwhile {
+		do()
+	}
 	f.await("the end of the freeze", func() bool { return time.Since(began) >= freezeLength })
 	thaw()
 	f.await("late reactions to the freeze", func() bool { return time.Since(began) >= 2*freezeLength+5*time.Second })
-	if !f.hasAwaited() {
-		f.t.Error("no event says that Nimbus has waited")
-	}
 }
 
 func (f freezer) hasAwaited() bool {
@@ -191,6 +199,21 @@ func (f freezer) expectNoWait() {
 	f.t.Helper()
 	if f.hasAwaited() {
 		f.t.Errorf("Nimbus has waited for a worker:\n%s", f.mustRun("events"))
+	}
+}
+
+func (f freezer) expectExactCounts() {
+	f.t.Helper()
+	counts := map[string]int{}
+	seen := map[string]bool{}
+	for _, line := range f.lines("count") {
+		word := line.Cells[0]
+		place := strings.Join(line.Cells[2:], " ")
+		counts[word]++
+		if seen[place] || line.Cells[1] != strconv.Itoa(counts[word]) {
+			f.t.Fatalf("the line %v is a replay, or its count is not %d", line.Cells, counts[word])
+		}
+		seen[place] = true
 	}
 }
 
