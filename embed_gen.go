@@ -133,7 +133,7 @@ import "embed"
 //go:embed stateapi/wire/*[^t].go
 //go:embed thrift/extension/*[^t].go
 //go:embed thrift/leader/*[^t].go
-//go:embed thrift/monitor/*[^t].go
+//go:embed thrift/monitor/*[^t].go thrift/monitor/replacement.go
 //go:embed thrift/rpc/*[^t].go thrift/rpc/client.go thrift/rpc/transport.go
 //go:embed thrift/storm/*[^t].go thrift/storm/assignment.go
 //go:embed topology/*[^t].go topology/component.go topology/redact.go

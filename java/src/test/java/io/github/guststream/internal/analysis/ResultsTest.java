@@ -33,7 +33,7 @@ class ResultsTest {
         bolt("CountsInStatic", "static long n;", "out.emit(new Values(++n));", "CountsInStatic.n");
         bolt("Holds", "List<Tuple> held = new ArrayList<>();", "held.add(t);", "held");
         bolt("Logs", "long n;", "if (++n % 1000 == 0) System.out.println(n);");
-        bolt("Temporary", "private String last;", "last = k; out.emit(new Values(last));");
+        bolt("Temporary", "String[] words;", "words = k.split(\" \"); out.emit(new Values(words[0]));");
         String pending = "boolean pending; public void ack(Object id) { pending = false; }";
         spout("Paced", pending, "if (!pending) { pending = true; out.emit(new Values(), 1); }");
         spout("Once", "boolean done;", "if (!done) { done = true; out.emit(new Values(), 1); }", "done");
