@@ -98,7 +98,7 @@ func TestTranscripts(t *testing.T) {
 				s.status(kryo.Status{Free: []int32{int32(e.Number(1))}})
 			case "wait":
 				for range e.Number(1) {
-					time.Sleep(time.Second)
+					synctest.Sleep(time.Second)
 					s.age(time.Now())
 				}
 			case "write":
