@@ -75,7 +75,7 @@ func Discover(ctx context.Context, in Input) Report {
 
 func analyse(ctx context.Context, in Input, components []*Component) error {
 	if _, err := config.ClientJar(in.Sources.StormHome); in.Sources.StormHome == "" || err != nil {
-		return errors.New(`this machine lacks Storm's libraries; set STORM_HOME or run "gust storm-home"`)
+		return errors.New("this machine lacks Storm's libraries; set STORM_HOME, or lay out a home as docs/start/storm-home.md says")
 	}
 	java, err := stormhome.JavaFor(ctx, "the analysis", fieldstate.OldestJava)
 	if err != nil {
