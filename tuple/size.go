@@ -8,7 +8,8 @@ import "reflect"
 
 const (
 	// tupleBytes is the memory of a tuple without values, and valueBytes that of a value without its content.
-	tupleBytes, valueBytes = 96, 16
+	tupleBytes = 96
+	valueBytes = 16
 	// maxDepth ends the estimate of a value that contains itself.
 	maxDepth = 8
 )
@@ -58,8 +59,8 @@ func contentOf(v reflect.Value, depth int) (size int) {
 			size += contentOf(key, depth-1) + contentOf(element, depth-1)
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			size += contentOf(v.Field(i), depth-1)
+		for _, field := range v.Fields() {
+			size += contentOf(field, depth-1)
 		}
 	}
 	return size

@@ -14,7 +14,8 @@ import (
 
 const (
 	// A task gets so many kept tuples or bytes at a time.
-	catchUpTuples, catchUpBytes = 256, 256 << 10
+	catchUpTuples = 256
+	catchUpBytes  = 256 << 10
 	// catchUpEvery is the pause between two batches, which lets the receiver's back-pressure arrive.
 	catchUpEvery = 2 * time.Millisecond
 )

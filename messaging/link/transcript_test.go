@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -72,7 +73,7 @@ func (s *scripted) describe() string {
 	var waits []string
 	for _, task := range []int32{1, 2, 3} {
 		if s.Blocked(task) {
-			waits = append(waits, fmt.Sprint(task))
+			waits = append(waits, strconv.Itoa(int(task)))
 		}
 	}
 	return fmt.Sprintf("kept=%d dropped=%d waits=%s", s.Stats().Pending, s.dropped, strings.Join(waits, ","))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -33,7 +34,7 @@ func (s *scripted) Probe() []int64            { return []int64{-1} }
 
 func (s *scripted) Fail(root int64) {
 	delete(s.pending, root)
-	s.failed = append(s.failed, fmt.Sprint(root))
+	s.failed = append(s.failed, strconv.FormatInt(root, 10))
 }
 
 func (s *scripted) wait(length time.Duration) string {

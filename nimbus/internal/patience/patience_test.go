@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -127,9 +128,9 @@ func TestATopologyIsAnalysedUnaskedAndAgainAfterAChange(t *testing.T) {
 		runs.Add(1)
 		return discover(ctx, in)
 	}
-	ended := make(chan error)
-	go func() { ended <- j.Run(t.Context()) }()
-	t.Cleanup(func() { <-ended })
+	var running sync.WaitGroup
+	running.Go(func() { _ = j.Run(t.Context()) })
+	t.Cleanup(running.Wait)
 	testbed.Poll{Limit: time.Minute, Every: 10 * time.Millisecond}.Until(t, "the analysis", func() bool { return runs.Load() > 0 })
 	expect := func(want monitor.Stake, wantRuns int32) {
 		t.Helper()

@@ -43,7 +43,7 @@ func TestAnEarlyReplacementRestartsNoWorkerWithResults(t *testing.T) {
 			Supervisors: []scheduler.Supervisor{{ID: "healthy", Host: "healthy", Ports: tt.ports}},
 			Topologies:  []scheduler.Topology{schedulerTopology(wc, j, false)},
 		}
-		sl := &Loop{Deps: Deps{Migration: noMigration{}}}
+		sl := &Loop{Migration: noMigration{}}
 		out, err := sl.scheduleWithProvisos(&in, []*model.Topology{wc}, j)
 		testbed.Must(t, err)
 		if got := out.Topologies[0]; got.Changed != tt.moves {
