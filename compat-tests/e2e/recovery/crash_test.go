@@ -46,7 +46,7 @@ func TestACrashFailsOnlyTheLostTuplesOfAPythonTopology(t *testing.T) {
 
 func TestJavaAndGoWorkersRecoverTogetherWithTLSAndLogins(t *testing.T) {
 	tls := pkitest.Lines(pkitest.New(t).Must(t, "worker", time.Hour).Workers())
-	r := newRig(t, append(tls, config.StormMessagingNettyAuthentication+": true")...)
+	r := newRig(t, append(tls, config.StormMessagingNettyAuthentication+": true", config.StormMessagingNettyTlsHostnameVerification+": false")...) // Go workers need it off.
 	r.submitJava("Pipeline", holding(conf{"compat.python": true, "topology.workers": 4}))
 	r.expectExplained("the lost tuples fail within seconds")
 	began := time.Now()
