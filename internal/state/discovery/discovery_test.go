@@ -184,7 +184,7 @@ func TestDiscover(t *testing.T) {
 		"no blob":    {store: blobStore{refusal: os.ErrNotExist}, want: []string{"does not exist"}},
 		"no archive": {store: blobStore{content: []byte("text")}, want: []string{"ZipException"}},
 		"no Java":    {javaHome: t.TempDir(), want: []string{"absent, count, window were not analysed: no Java"}},
-		"no Storm":   {home: t.TempDir(), want: []string{"gust storm-home"}},
+		"no Storm":   {home: t.TempDir(), want: []string{"set STORM_HOME"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			temporary := t.TempDir()
