@@ -75,7 +75,8 @@ func (a *admission) refusal(r *http.Request) string {
 	}
 	// A web page can make its own name lead to this server. With TLS, the browser would notice that.
 	needsName := !hasLogin || a.onLoopback
-	isNameless := a.onLoopback && r.UserAgent() == "" // On loopback, hardly any script uses a foreign name, so only one that names itself may.
+	// On loopback, a request without a User-Agent counts as a browser's, because scripts rarely need a foreign host name there.
+	isNameless := a.onLoopback && r.UserAgent() == ""
 	isSuspect := isNameless || mayBeBrowser(r)
 	if !needsName || r.TLS != nil || !isSuspect {
 		return ""

@@ -119,7 +119,7 @@ func (r *Router) sendRemote(to *Target, t *tuple.Tuple) {
 	}
 	r.outBytes += t.Size()
 	switch {
-	case r.outBytes >= largeBatch: // Several more of those would pass the bound on what a worker keeps.
+	case r.outBytes >= largeBatch: // The sender waits at once, because a few more such batches would exceed link.MaxKept.
 		r.sendOut()
 		for _, other := range r.dirty {
 			r.check(other)
