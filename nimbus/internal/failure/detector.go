@@ -84,6 +84,8 @@ type Detector struct {
 	// watched does the same for the supervisors of awaited workers, and awaited has those workers.
 	watched chan map[string]bool
 	awaited atomic.Pointer[map[model.WorkerID]model.Wait]
+	// addrs maps the supervisors whose workers have refused a connection to their last addresses.
+	addrs sync.Map
 	// lastPoll reveals a pause of this process. Only the scheduling loop's goroutine uses it.
 	lastPoll time.Time
 	// excused is when there was last no supervisor to hear, or Isolated was called. The same goroutine uses it.

@@ -4,6 +4,7 @@ package failure
 
 import (
 	"net"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -121,22 +122,44 @@ func TestANewLeaderWaitsFromItsTakeover(t *testing.T) {
 	f.expectDead(t, 40, 1, 2, 3)
 }
 
+// refuseWorkers gives the workers a port on which nothing listens, and registers the supervisors at an address.
+func (f *freeze) refuseWorkers(t *testing.T, supervisorAddr string, supervisors ...string) {
+	t.Helper()
+	f.topology.Assignment.NodeHost["sup-1"] = "127.0.0.1"
+	closed := netip.MustParseAddrPort(testbed.Addr(t)).Port()
+	for _, at := range f.topology.Assignment.ExecutorNodePort {
+		at.Port = []int64{int64(closed)}
+	}
+	infos := map[string]*storm.SupervisorInfo{"sup-2": {}}
+	for _, node := range supervisors {
+		infos[node] = &storm.SupervisorInfo{Hostname: "127.0.0.1", ServerPort: new(int32(netip.MustParseAddrPort(supervisorAddr).Port()))}
+	}
+	f.Model.SetSupervisors(infos, f.start)
+	f.Now = func() time.Time { return f.at(1) }
+	f.probe(t.Context(), map[string]bool{"sup-1": true})
+}
+
 func TestAWorkerWhosePortIsRefusedIsNotAwaited(t *testing.T) {
 	t.Parallel()
 	f := newFreeze()
-	_, port, err := net.SplitHostPort(testbed.Addr(t))
-	testbed.Must(t, err)
-	number, err := net.LookupPort("tcp", port)
-	testbed.Must(t, err)
-	f.topology.Assignment.NodeHost["sup-1"] = "127.0.0.1"
-	for _, at := range f.topology.Assignment.ExecutorNodePort {
-		at.Port = []int64{int64(number)}
-	}
-	f.Now = func() time.Time { return f.at(1) }
-	f.probe(t.Context(), map[string]bool{"sup-1": true})
+	f.refuseWorkers(t, testbed.Addr(t), "sup-1")
 	f.expectDead(t, 5, 1, 2, 3)
 	f.hear(2, f.at(10)) // It has been started again, so the refusal is outdated.
 	f.expectDead(t, 15)
+}
+
+func TestAFirewallDoesNotMakeAFrozenWorkerLookEnded(t *testing.T) {
+	t.Parallel()
+	frozen, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	testbed.Must(t, err)
+	defer frozen.Close()
+	f := newFreeze()
+	f.refuseWorkers(t, frozen.Addr().String(), "sup-1")
+	f.expectDead(t, 5)
+	f.refuseWorkers(t, frozen.Addr().String()) // Its session has expired.
+	f.expectDead(t, 25)
+	f.refuseWorkers(t, frozen.Addr().String(), "sup-3") // The machine is back under another id.
+	f.expectDead(t, 26, 1, 2, 3)
 }
 
 func TestTheMachinesOfAwaitedWorkersAreProbed(t *testing.T) {

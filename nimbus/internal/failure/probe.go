@@ -31,6 +31,7 @@ const probers = 64
 // worker is the address of a worker and the executors that it runs.
 type worker struct {
 	topology  string
+	node      string
 	addr      string
 	executors []storm.ExecutorID
 }
@@ -84,7 +85,7 @@ func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 	for _, w := range workersOn(fd.Model.All(), suspects) {
 		group.Go(func() error {
 			conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", w.addr)
-			if errors.Is(err, syscall.ECONNREFUSED) {
+			if errors.Is(err, syscall.ECONNREFUSED) && fd.supervisorHasEnded(ctx, w.node, limit) {
 				fd.refused(w.topology, w.executors, fd.Now())
 			}
 			if err != nil {
@@ -120,6 +121,35 @@ func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 	_ = group.Wait() // no goroutine of it returns an error
 }
 
+// supervisorHasEnded reports whether a silent supervisor's process is gone. Only then does a refused connection show that a worker has ended too,
+// because a firewall may reject connections to the workers of a machine that is only frozen.
+func (fd *Detector) supervisorHasEnded(ctx context.Context, node string, limit time.Duration) bool {
+	addr := fd.lastAddr(node)
+	if addr == "" { // It has left before it became a suspect.
+		return true
+	}
+	for other := range fd.Model.Supervisors() {
+		if successor, _ := fd.Model.SupervisorAddr(other); other != node && successor == addr {
+			return true
+		}
+	}
+	conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", addr)
+	if err == nil {
+		_ = conn.Close() // Nothing was sent.
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+// lastAddr returns the address of a supervisor, also after the session of a frozen one has expired.
+func (fd *Detector) lastAddr(node string) string {
+	if addr, info := fd.Model.SupervisorAddr(node); info != nil {
+		fd.addrs.Store(node, addr)
+	}
+	stored, _ := fd.addrs.Load(node)
+	addr, _ := stored.(string)
+	return addr
+}
+
 // missLimit exceeds the second for which a witness tries to reach a supervisor.
 const missLimit = 1500 * time.Millisecond
 
@@ -140,7 +170,7 @@ func workersOn(topologies []*model.Topology, nodes map[string]bool) []worker {
 		}
 		for slot, executors := range model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment)) {
 			if host := t.Assignment.NodeHost[slot.Node]; nodes[slot.Node] && host != "" {
-				out = append(out, worker{topology: t.ID, addr: net.JoinHostPort(host, strconv.FormatInt(slot.Port, 10)), executors: executors})
+				out = append(out, worker{topology: t.ID, node: slot.Node, addr: net.JoinHostPort(host, strconv.FormatInt(slot.Port, 10)), executors: executors})
 			}
 		}
 	}
