@@ -26,6 +26,7 @@ final class Connection implements AutoCloseable {
     static final int ITERATE = 8;
     static final int DROP = 9;
     static final int EMPTYING = 13;
+    static final int ABANDONING = 14;
 
     private static final int MAGIC = 0x54535547; // "GUST"
     private static final int VERSION = 1;

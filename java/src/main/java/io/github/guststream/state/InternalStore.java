@@ -56,6 +56,11 @@ public final class InternalStore implements Store {
     }
 
     @Override
+    public void abandoning() {
+        state.abandoning();
+    }
+
+    @Override
     public byte[] get(byte[] key) {
         return state.get(key);
     }

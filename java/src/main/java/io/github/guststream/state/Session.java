@@ -117,9 +117,10 @@ final class Session implements AutoCloseable {
         until(connection -> connection.call(Connection.ROLLBACK, begin(), patience));
     }
 
-    void emptying() {
+    /** Has a gap recorded by one of the requests for that. */
+    void reportGap(int request) {
         try {
-            until(connection -> connection.call(Connection.EMPTYING, begin(), patience));
+            until(connection -> connection.call(request, begin(), patience));
         } catch (StateException e) {
             if (e.reason() != StateException.Reason.MALFORMED) {
                 throw e;

@@ -139,7 +139,12 @@ final class TaskState implements AutoCloseable {
 
     /** Has the server record a gap, because the task is about to delete content that it cannot restore. */
     synchronized void emptying() {
-        session.emptying();
+        session.reportGap(Connection.EMPTYING);
+    }
+
+    /** Has the server record a gap, because the task goes on without storing anything more. */
+    synchronized void abandoning() {
+        session.reportGap(Connection.ABANDONING);
     }
 
     /** Deletes all entries in one commit. A prepared checkpoint loses its changes, but can still be committed. */

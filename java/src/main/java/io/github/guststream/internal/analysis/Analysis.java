@@ -209,7 +209,7 @@ public final class Analysis {
         return dispensable ? unstorable : unstorable.as(Verdict.REFUSED).with(finding.traits());
     }
 
-    private Uses uses() {
+    Uses uses() {
         if (uses == null) {
             uses = Uses.of(Flows.of(classes, bolt.type, reached));
         }
@@ -417,6 +417,23 @@ public final class Analysis {
             prefix += step + ".";
         }
         return null;
+    }
+
+    /** Returns the fields that a path may name. If it leads into a library's object, the application's field that holds that object stands for it. */
+    List<Member> declarationsOf(String path) {
+        List<Member> own = locate(List.of(bolt), path).map(at -> at.field.member()).filter(field -> classes.isOwn(field.owner())).distinct().toList();
+        return own.isEmpty() && path.contains(".") ? declarationsOf(path.substring(0, path.lastIndexOf('.'))) : own;
+    }
+
+    /** Returns the field of one of the {@link #changedFields()}, which may be static. */
+    Member declarationOfChanged(String path) {
+        return sites.get(path).field();
+    }
+
+    /** Returns the component's readers and iterators. */
+    List<Member> cursorFields() {
+        return classes.fields(bolt.type).stream().map(ClassInfo.Field::member)
+                .filter(field -> classes.is(field.type(), "java/util/Iterator") || readers().anyMatch(field.name()::equals)).toList();
     }
 
     private record Location(List<Instance> chain, ClassInfo.Field field) {}

@@ -17,6 +17,8 @@ final class Flow {
         QUANTITY,
         /** It is computed from it. */
         DATA,
+        /** A branch on it decides which of several values arrives. Only {@link Shaping} adds these edges. */
+        CHOICE,
         /** A branch on it decides whether it is written. */
         CONTROL
     }

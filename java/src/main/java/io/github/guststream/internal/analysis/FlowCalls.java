@@ -21,7 +21,7 @@ record FlowCalls(Flows flows) {
     private static final Set<Role> TOOLS = Set.of(Role.TOOL, Role.LOGGER, Role.CONNECTION);
 
     /** A call. Its operands include the receiver, and {@code control} decides whether it runs. */
-    record Site(Flows.Method caller, boolean isStatic, boolean isVirtual, Member target, List<Value> operands, Flow control) {}
+    record Site(Flows.Method caller, boolean isStatic, boolean isVirtual, Member target, List<Value> operands, Flow control, Branches.Segment place) {}
 
     static boolean isMetric(String type, Classes classes) {
         return classes.supertypes(type).stream().anyMatch(METRICS.asMatchPredicate());
@@ -33,6 +33,7 @@ record FlowCalls(Flows flows) {
         List<Flows.Method> targets = flows.targets(site.target, site.isVirtual);
         for (Flows.Method target : targets) {
             enter(target, site.operands);
+            flows.trace.call(target, site);
             site.control.to(target.control(), Edge.CONTROL);
             target.result().copyTo(result);
         }
@@ -59,6 +60,9 @@ record FlowCalls(Flows flows) {
         Value created = new Value();
         created.lambda = lambda;
         created.captures = captured.size();
+        if (type.matches("java/util/function/\\w*Predicate")) {
+            flows.trace.filters.add(created.content);
+        }
         captured.forEach(value -> value.content.to(created.content, Edge.DATA));
         if (Containers.changes(lambda) && !captured.isEmpty()) {
             created.changes.to(captured.get(0).changes, Edge.CONTROL);
@@ -91,12 +95,16 @@ record FlowCalls(Flows flows) {
             if (TOOLS.contains(classes.role(types.get(i)))) {
                 flows.toolUses.add(use);
             }
+            if (classes.role(types.get(i)) == Role.CONNECTION && !types.get(i).startsWith("java/io/")) {
+                flows.trace.filters.add(use);
+            }
         }
         Flow action = new Flow();
         operands.to(action, Edge.QUANTITY);
         site.control.to(action, Edge.CONTROL);
         Value result = Value.origin();
         operands.to(result.content, Edge.QUANTITY);
+        flows.trace.exit(new Trace.Exit(site, owner, result), classes);
         if (CLOCKS.matcher(owner + "." + name).matches()) {
             if (name.equals("nanoTime")) {
                 flows.clock.to(result.content, Edge.QUANTITY);

@@ -29,7 +29,7 @@ final class FlowParser extends MethodVisitor implements Opcodes {
     private final List<Value> stack = new ArrayList<>();
 
     /** One way to a label. */
-    private record Arrival(List<Value> stack, Flow guard) {}
+    private record Arrival(List<Value> stack, Branches.Segment place) {}
 
     FlowParser(int api, Flows flows, Flows.Method method) {
         super(api);
@@ -53,6 +53,7 @@ final class FlowParser extends MethodVisitor implements Opcodes {
     @Override
     public void visitMaxs(int maxStack, int maxLocals) {
         branches.connect(flows.budget);
+        flows.trace.branches.add(branches);
     }
 
     @Override
@@ -77,15 +78,16 @@ final class FlowParser extends MethodVisitor implements Opcodes {
         }
     }
 
-    private static Value merge(List<Arrival> ways, int word) {
+    private Value merge(List<Arrival> ways, int word) {
         if (ways.stream().map(way -> way.stack.get(word)).distinct().count() == 1) {
             return ways.get(0).stack.get(word);
         }
         Value merged = new Value();
         for (Arrival way : ways) {
             way.stack.get(word).copyTo(merged);
-            way.guard.to(merged.content, Edge.CONTROL);
+            way.place.guard.to(merged.content, Edge.CONTROL);
         }
+        branches.merged(ways.stream().map(Arrival::place).toList(), merged.content);
         return merged;
     }
 
@@ -93,7 +95,7 @@ final class FlowParser extends MethodVisitor implements Opcodes {
         if (branches.isBehind(label) && !stack.isEmpty()) {
             throw new AnalysisException("a loop keeps values on the stack");
         }
-        arrivals.computeIfAbsent(label, unused -> new ArrayList<>()).add(new Arrival(List.copyOf(stack), branches.guard()));
+        arrivals.computeIfAbsent(label, unused -> new ArrayList<>()).add(new Arrival(List.copyOf(stack), branches.last()));
     }
 
     @Override
@@ -171,13 +173,19 @@ final class FlowParser extends MethodVisitor implements Opcodes {
             push(combine(TAKEN.charAt(opcode - I2L) - '0', opcode < LCMP ? Edge.QUANTITY : Edge.DATA), GIVEN.charAt(opcode - I2L) - '0');
         } else {
             int words = 1 + opcode % 2;
-            push(combine(2 * words, Edge.DATA), words);
+            Value computed = combine(2 * words, Edge.DATA);
+            if (opcode == IREM || opcode == LREM || opcode == IAND || opcode == LAND) {
+                flows.trace.remainders.add(computed.content);
+            }
+            push(computed, words);
         }
     }
 
     private void loadElement(int opcode) {
         Value index = pop(1);
-        Value element = flows.partOf(pop(1), opcode == AALOAD ? Classes.OBJECT : "I");
+        Value array = pop(1);
+        Value element = flows.partOf(array, opcode == AALOAD ? Classes.OBJECT : "I");
+        flows.trace.keys.add(new Trace.Key(index.content, array));
         index.content.to(element.content, Edge.DATA);
         push(element, opcode == LALOAD || opcode == DALOAD ? 2 : 1);
     }
@@ -186,6 +194,10 @@ final class FlowParser extends MethodVisitor implements Opcodes {
         Value index = pop(1);
         Value array = pop(1);
         element.storeIn(array);
+        flows.trace.keys.add(new Trace.Key(index.content, array));
+        if (!method.inExecute()) {
+            flows.trace.fillings.add(new Trace.Key(element.content, array));
+        }
         index.content.to(array.changes, Edge.DATA);
         control().to(array.changes, Edge.CONTROL);
     }
@@ -193,7 +205,7 @@ final class FlowParser extends MethodVisitor implements Opcodes {
     private void leave(Value result) {
         result.copyTo(method.result());
         branches.guard().to(method.result().content, Edge.CONTROL);
-        branches.exit();
+        branches.exit(method.result().content);
     }
 
     @Override
@@ -207,13 +219,21 @@ final class FlowParser extends MethodVisitor implements Opcodes {
 
     @Override
     public void visitLdcInsn(Object constant) {
-        push(new Value(), constant instanceof Long || constant instanceof Double ? 2 : 1);
+        Value value = new Value();
+        if (constant instanceof String text) {
+            flows.trace.literal(text, value);
+        }
+        push(value, constant instanceof Long || constant instanceof Double ? 2 : 1);
     }
 
     @Override
     public void visitMultiANewArrayInsn(String type, int dimensions) {
         Value created = Value.origin();
-        combine(dimensions, Edge.DATA).content.to(created.content, Edge.DATA);
+        Flow length = combine(dimensions, Edge.DATA).content;
+        length.to(created.content, Edge.DATA);
+        if (dimensions > 0) {
+            flows.trace.lengths.add(new Trace.Length(length, created));
+        }
         push(created, 1);
     }
 
@@ -234,10 +254,16 @@ final class FlowParser extends MethodVisitor implements Opcodes {
         switch (opcode) {
             case GETFIELD -> push(flows.load(pop(1), field), words);
             case GETSTATIC -> push(flows.load(null, field), words);
-            default -> {
-                Value stored = pop(words);
-                flows.store(opcode == PUTFIELD ? pop(1) : null, field, stored, control());
-            }
+            case PUTFIELD -> storeField(field, pop(words), pop(1));
+            default -> flows.store(null, field, pop(words), control());
+        }
+    }
+
+    private void storeField(Member field, Value stored, Value holder) {
+        flows.store(holder, field, stored, control());
+        flows.trace.stores.add(new Trace.Store(method, flows.classes.declared(field), stored.content, holder));
+        if (!method.inExecute()) {
+            branches.chosenHere(stored.content);
         }
     }
 
@@ -246,7 +272,8 @@ final class FlowParser extends MethodVisitor implements Opcodes {
         Member target = Member.of(owner, name, descriptor);
         boolean virtual = opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE;
         List<Value> operands = operands(target.operandTypes(opcode == INVOKESTATIC, owner));
-        push(flows.calls.call(new FlowCalls.Site(method, opcode == INVOKESTATIC, virtual, target, operands, control())), Member.words(target.type()));
+        FlowCalls.Site site = new FlowCalls.Site(method, opcode == INVOKESTATIC, virtual, target, operands, control(), branches.last());
+        push(flows.calls.call(site), Member.words(target.type()));
     }
 
     @Override

@@ -27,6 +27,7 @@ final class Flows {
     final Classes classes;
     final Budget budget = new Budget(STEPS);
     final FlowCalls calls = new FlowCalls(this);
+    final Trace trace = new Trace();
     /** The three ends of a flow: logs and metrics, files that are written outside execute, and everything else. */
     final Flow log = new Flow();
     final Flow report = new Flow();
@@ -72,7 +73,7 @@ final class Flows {
         methods.put(member, method);
         byName.computeIfAbsent(member.name(), unused -> new ArrayList<>()).add(method);
         for (int i = 0; i < types.size(); i++) {
-            if (classes.role(types.get(i)) == Role.TUPLE) {
+            if (classes.role(types.get(i)) == Role.TUPLE || types.get(i).equals("org/apache/storm/windowing/TupleWindow")) {
                 input.to(method.parameters.get(i).content, Edge.DATA);
             }
         }
@@ -124,6 +125,11 @@ final class Flows {
         return fields.keySet().stream().collect(Collectors.toMap(name -> name, name -> fields.get(name).content));
     }
 
+    /** Returns the places through which what is written into the object in one of the component's fields spreads. */
+    Stream<Flow> placesOf(String name) {
+        return Stream.ofNullable(fields.get(name)).flatMap(field -> Stream.of(field.content, field.changes));
+    }
+
     /** Returns the declared type of one of the component's fields, or "". */
     String typeOf(String name) {
         ClassInfo.Field field = classes.field(component, name);
@@ -134,6 +140,11 @@ final class Flows {
     Set<Flow> decidedBy(String... names) {
         return Stream.of(names).flatMap(name -> byName.getOrDefault(name, List.of()).stream()).filter(method -> isComponent(method.code.member.owner()))
                 .flatMap(method -> method.control.reach(Edge.CONTROL, budget).stream()).collect(Collectors.toSet());
+    }
+
+    /** Returns the place from which all reads of a field get their values. */
+    Flow reads(Member field) {
+        return access(field).content;
     }
 
     /** Returns the place that all assignments and changes of a field reach. */
@@ -147,7 +158,7 @@ final class Flows {
      */
     Set<Flow> influenceOf(Member field, String outer, boolean throughTools) {
         Set<Flow> barriers = new HashSet<>(throughTools ? Set.of() : toolUses);
-        Stream.ofNullable(fields.get(outer)).forEach(holder -> barriers.addAll(List.of(holder.content, holder.changes)));
+        placesOf(outer).forEach(barriers::add);
         return access(field).content.reach(Edge.CONTROL, barriers, Budget.unlimited());
     }
 

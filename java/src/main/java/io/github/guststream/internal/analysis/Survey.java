@@ -18,7 +18,7 @@ import java.util.zip.ZipFile;
  * The program behind {@code gust explain} and {@code gust doctor}. Its arguments are a topology's JARs, which must not be on its class path.
  *
  * <p>Each line of its input has the class names in one serialized component, in their order and separated by spaces. After a tab, it may have the
- * paths that the configuration names. It answers each with one line of JSON.
+ * paths that the configuration names, and after another the settings that have changed. It answers each with one line of JSON.
  */
 public final class Survey {
     private Survey() {}
@@ -31,7 +31,11 @@ public final class Survey {
         ClassLoader files = resourcesOf(jars);
         PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
         new String(System.in.readAllBytes(), StandardCharsets.UTF_8).lines().map(line -> line.split("\t")).forEach(parts ->
-                out.println(describe(files, List.of(parts[0].split(" ")), parts.length > 1 ? List.of(parts[1].split(" ")) : List.of())));
+                out.println(describe(files, words(parts, 0), words(parts, 1), words(parts, 2))));
+    }
+
+    private static List<String> words(String[] parts, int index) {
+        return index < parts.length && !parts[index].isEmpty() ? List.of(parts[index].split(" ")) : List.of();
     }
 
     /** Unlike a URLClassLoader, the result cannot load the JARs' classes, and does not follow their manifests and indexes to other places. */
@@ -50,22 +54,45 @@ public final class Survey {
         };
     }
 
-    static String describe(ClassLoader files, List<String> serialized, List<String> named) {
+    static String describe(ClassLoader files, List<String> serialized, List<String> named, List<String> settings) {
         String type = Analysis.componentClass(serialized);
         String start = "{\"class\":" + quote(type);
         String refusal = Analysis.refusalOfExecutor(type);
         if (refusal != null) {
-            return start + ",\"refusal\":" + quote(refusal) + "}";
+            return start + ",\"refusal\":" + quote(refusal) + bufferingOfWindow(files, serialized) + "}";
         }
         try {
             Analysis analysis = Analysis.of(files, type, serialized);
             String position = analysis.isSpout() ? ",\"position\":" + analysis.position().stream().map(Survey::quote).toList() : "";
-            return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + position
+            Continuity continuity = new Continuity(analysis);
+            String continues = analysis.isSpout() ? optional("replays", continuity.replayed())
+                    : ",\"shaping\":" + continuity.shaping(named, settings).stream().map(Survey::quote).toList()
+                            + ",\"lacking\":" + continuity.lacking(named).stream().map(Survey::quote).toList() + buffering(continuity);
+            return start + ",\"fields\":" + analysis.changedFields().stream().map(Survey::toJson).toList() + position + continues
                     + ",\"results\":" + analysis.results().stream().map(Survey::quote).toList()
                     + ",\"input\":" + quote(analysis.inputUse().name().toLowerCase(Locale.ROOT)) + ",\"unknown\":" + unknown(analysis, named) + "}";
         } catch (AnalysisException e) {
             return start + ",\"error\":" + quote(e.getMessage()) + "}";
         }
+    }
+
+    private static String buffering(Continuity continuity) {
+        return ",\"holders\":" + continuity.inputHolders().stream().map(Survey::quote).toList() + optional("defers", continuity.deferredCall());
+    }
+
+    /** Storm acks a window's tuples only after the user's bolt has seen them, so only what that bolt holds itself counts. */
+    private static String bufferingOfWindow(ClassLoader files, List<String> serialized) {
+        List<String> inner = serialized.stream().filter(name -> !name.startsWith("org.apache.storm.topology.")).toList();
+        try {
+            boolean isWindowed = Analysis.componentClass(serialized).endsWith("WindowedBoltExecutor");
+            return isWindowed ? buffering(new Continuity(Analysis.of(files, Analysis.componentClass(inner), serialized))) : "";
+        } catch (AnalysisException e) {
+            return "";
+        }
+    }
+
+    private static String optional(String name, String text) {
+        return text == null ? "" : "," + quote(name) + ":" + quote(text);
     }
 
     private static String unknown(Analysis analysis, List<String> named) {

@@ -202,6 +202,10 @@ public final class Drain {
         return topologyId != null && cluster.lastError(topologyId, component) != null;
     }
 
+    synchronized boolean knowsTopology() {
+        return topologyId != null;
+    }
+
     synchronized void reportNotice(String component, Throwable notice) {
         if (activity == null) {
             return;

@@ -30,6 +30,15 @@ public final class Flags {
         }
     }
 
+    /** Reports whether this worker can read flags, which needs Storm 2.4. */
+    static boolean areAvailable() {
+        try {
+            return Drain.OF_WORKER.knowsTopology();
+        } catch (LinkageError e) {
+            return false;
+        }
+    }
+
     /** Reports whether a flag is known to be set. */
     public static boolean isSet(String name) {
         try {

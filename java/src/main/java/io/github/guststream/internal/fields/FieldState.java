@@ -388,6 +388,7 @@ final class FieldState {
 
     /** Gives the bolt plain maps again, and leaves the store as it was at the last commit. */
     void abandon() {
+        store.abandoning();
         maps().forEach(KeptField::giveBack);
         close();
     }

@@ -29,6 +29,11 @@ public final class Notice extends RuntimeException {
         return new Notice("restored", message);
     }
 
+    /** Says why a task waits for an operator. The text begins with the name of the flag that lets it go on. */
+    public static Notice ofHalt(String message) {
+        return new Notice("halted", message);
+    }
+
     /** Names what a regional spout reads. Go's package kafkaspout has the form of the text. */
     static Notice ofSource(String message) {
         return new Notice("source", message);

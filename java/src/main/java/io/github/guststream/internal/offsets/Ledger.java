@@ -77,6 +77,11 @@ final class Ledger {
         open.remove(offset);
     }
 
+    /** Reports whether the spout is beyond an offset, so that only a rewritten log can return it. */
+    synchronized boolean hasPassed(long offset) {
+        return offset < spoutOffset;
+    }
+
     synchronized boolean isOpen(long offset) {
         return open.contains(offset);
     }

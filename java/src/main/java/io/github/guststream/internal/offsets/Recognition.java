@@ -65,6 +65,19 @@ final class Recognition {
         return tracker;
     }
 
+    /** Returns null if the spout is not recognized, or remembers no offsets. */
+    static AckedOffsets ackedOffsetsOf(ISpout spout) {
+        try {
+            if (stockClassOf(spout.getClass()) == null || Linkage.missingFor(Tracker.class).isPresent()) {
+                return null;
+            }
+            SpoutParts parts = new SpoutParts(spout);
+            return parts.isAtLeastOnce() && parts.isFresh() ? new AckedOffsets(parts) : null;
+        } catch (ReflectiveOperationException | LinkageError | ClassCastException | IllegalArgumentException e) {
+            return null; // It runs as on Storm.
+        }
+    }
+
     private static Class<?> stockClassOf(Class<?> type) {
         return type == null || type.getName().equals(SPOUT) ? type : stockClassOf(type.getSuperclass());
     }

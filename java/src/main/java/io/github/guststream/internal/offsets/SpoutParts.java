@@ -7,21 +7,28 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.storm.kafka.spout.KafkaSpout;
 import org.apache.storm.kafka.spout.KafkaSpoutConfig;
 import org.apache.storm.kafka.spout.KafkaTupleListener;
 import org.apache.storm.kafka.spout.internal.CommitMetadataManager;
 import org.apache.storm.kafka.spout.internal.OffsetManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The private members of an open KafkaSpout. The constructor finds all of them and changes none. */
 final class SpoutParts {
+    private static final Logger LOG = LoggerFactory.getLogger(SpoutParts.class);
+
     /** The spout's own consumer and listener, and not their replacements. */
     final Consumer<?, ?> consumer;
     final KafkaTupleListener listener;
@@ -33,6 +40,7 @@ final class SpoutParts {
     private final KafkaSpoutConfig<?, ?> config;
     private final Field consumerField = field("consumer");
     private final Field listenerField = field("tupleListener");
+    private final Field rebalancerField = field("rebalanceListener");
     private final Field timerField = field("commitTimer");
     private final Method commit = KafkaSpout.class.getDeclaredMethod("commitOffsetsForAckedTuples");
     private final Method committed = committedMethod();
@@ -80,8 +88,45 @@ final class SpoutParts {
         return config.getKafkaProps();
     }
 
+    long refreshPeriodMillis() {
+        return config.getPartitionRefreshPeriodMs();
+    }
+
     long commitPeriodMillis() {
         return config.getOffsetsCommitPeriodMs();
+    }
+
+    /** Returns the partitions of all the spout's tasks. */
+    Set<TopicPartition> subscribed() {
+        return Set.copyOf(config.getTopicFilter().getAllSubscribedPartitions(consumer));
+    }
+
+    /** Counts the offsets that the spout remembers until its next commit. */
+    long uncommitted() {
+        return managers.values().stream().mapToLong(OffsetManager::getNumUncommittedOffsets).sum();
+    }
+
+    /** Takes some topics from the spout, as a change of its assignment does. Its next search for partitions gives them back. */
+    void revoke(Set<String> topics) {
+        try {
+            ConsumerRebalanceListener rebalancer = (ConsumerRebalanceListener) rebalancerField.get(spout);
+            Set<TopicPartition> others = new HashSet<>(consumer.assignment());
+            others.removeIf(partition -> topics.contains(partition.topic()));
+            rebalancer.onPartitionsRevoked(consumer.assignment());
+            ((Consumer<?, ?>) consumerField.get(spout)).assign(others);
+            rebalancer.onPartitionsAssigned(others);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Makes the commit of a spout that has its own consumer. */
+    void commitAsStorm() {
+        try {
+            advance();
+        } catch (RetriableException e) {
+            LOG.warn("An early commit of the offsets has failed", e); // The spout itself goes on after this kind of error.
+        }
     }
 
     /** Gives the spout another consumer and another listener, and turns off its own periodic commits. */

@@ -24,6 +24,8 @@ final class Starts {
     private final Map<TopicPartition, Position> continuing = new HashMap<>();
     private final StartReport report = new StartReport();
     private boolean hadPartitions;
+    /** The partitions of all tasks when this one began. */
+    private Set<TopicPartition> initial = Set.of();
 
     Starts(SpoutParts parts, TopicIds topicIds, Task task) {
         this.parts = parts;
@@ -32,12 +34,24 @@ final class Starts {
         restarted = Start.ignoresOffsets(parts.strategy()) && task.hasStarted();
     }
 
+    void existed(Set<TopicPartition> partitions) {
+        initial = partitions;
+    }
+
+    /** Reports whether the spout would read a partition again whose records the stored state may have. The commit may be null. */
+    boolean wouldRepeat(TopicPartition partition, OffsetAndMetadata found) {
+        if (found == null || found.offset() == 0 || !task.feedsStoredState() || !parts.strategy().equals("EARLIEST")) {
+            return false;
+        }
+        Start.Author author = authorOf(partition, found);
+        return author == Start.Author.STRANGER || author == Start.Author.FORMER_STATE && task.stateIsForeign();
+    }
+
     /** Returns what the spout sees in place of a commit, which may be null. */
     OffsetAndMetadata show(TopicPartition partition, OffsetAndMetadata found) {
         continuing.remove(partition);
         if (found == null) {
-            noteMissingOffset(partition);
-            return null;
+            return withoutOffset(partition);
         }
         Start.Author author = authorOf(partition, found);
         boolean otherTopic = topicIds.isOfAnotherTopic(partition, metadataOf(found));
@@ -48,12 +62,16 @@ final class Starts {
         };
     }
 
-    /** A partition that appears while the task runs is new, and so has lost no offset. */
-    private void noteMissingOffset(TopicPartition partition) {
-        boolean readBefore = task.feedsStoredState() || restarted;
-        if (readBefore && !hadPartitions) {
+    /** A partition that appears while the task runs is new, so the state lacks all its records. */
+    private OffsetAndMetadata withoutOffset(TopicPartition partition) {
+        boolean appeared = hadPartitions || !initial.contains(partition);
+        if (appeared && task.feedsState()) {
+            return new OffsetAndMetadata(beginningOf(partition), parts.metadata.getCommitMetadata());
+        }
+        if (task.feedsStoredState() || restarted) {
             report.withoutOffset(partition.toString());
         }
+        return null;
     }
 
     private OffsetAndMetadata asOnStorm(TopicPartition partition, OffsetAndMetadata found, Start.Author author) {

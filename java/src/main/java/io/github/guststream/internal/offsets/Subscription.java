@@ -50,7 +50,7 @@ record Subscription(String group, String brokers, String topics) {
         return NAMES.matcher(topics).matches();
     }
 
-    private boolean mayRead(String topic) {
+    boolean mayRead(String topic) {
         if (hasNames()) {
             return split(topics).contains(topic);
         }

@@ -3,10 +3,13 @@
 package io.github.guststream.internal.offsets;
 
 import io.github.guststream.internal.drain.Flags;
+import io.github.guststream.internal.drain.Halt;
 import io.github.guststream.internal.notice.Notices;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.storm.Config;
 import org.apache.storm.task.IErrorReporter;
 import org.apache.storm.task.TopologyContext;
@@ -15,6 +18,7 @@ import org.apache.storm.task.TopologyContext;
 final class Task {
     /** Go's package kafkaspout has the form of its value. */
     private static final String CONTINUED = "gust.kafka.position.continued";
+    private static final String PROMPT = "gust.kafka.position.prompt";
 
     private final String component;
     private final String topologyName;
@@ -24,7 +28,10 @@ final class Task {
     private final long stateSince;
     private final Route route;
     private final IErrorReporter reporter;
-    private volatile boolean prompt;
+    private final List<Subscription> read;
+    private final boolean stateIsForeign;
+    private final boolean prompt;
+    private volatile boolean anchored = true;
 
     Task(Map<String, Object> conf, TopologyContext context, Route route, IErrorReporter reporter) {
         this.route = route;
@@ -36,7 +43,9 @@ final class Task {
         Map<?, ?> entry = conf.get(CONTINUED) instanceof Map<?, ?> bySpout && bySpout.get(component) instanceof Map<?, ?> own ? own : Map.of();
         continued = entry.get("strategies") instanceof Collection<?> list ? list.stream().map(String::valueOf).toList() : List.of();
         stateSince = entry.get("since") instanceof Number seconds ? seconds.longValue() : 0;
-        prompt = route.feedsState();
+        read = entry.get("read") instanceof Collection<?> topics ? topics.stream().map(text -> new Subscription("", "", text.toString())).toList() : List.of();
+        stateIsForeign = context.getStormId().endsWith("-" + stateSince);
+        prompt = conf.get(PROMPT) instanceof Map<?, ?> verdicts && Boolean.TRUE.equals(verdicts.get(component));
     }
 
     String component() {
@@ -72,13 +81,33 @@ final class Task {
         return continued.contains("EARLIEST");
     }
 
-    /** It is false where unanchored tuples reach the state. Storm's long replay then covers most of what a crash loses. */
+    /** Reports whether the stored state has got records of a topic through the spout's present group. */
+    boolean hasRead(String topic) {
+        return read.stream().anyMatch(subscription -> subscription.mayRead(topic));
+    }
+
+    /** Reports whether no earlier version is known to have run with the stored state, as after an import. */
+    boolean stateIsForeign() {
+        return stateIsForeign;
+    }
+
+    /** Reports whether a record's ack shows that the state has it. Otherwise Storm's long replay covers most of what a crash loses. */
+    boolean acksFollowState() {
+        return route.feedsState() && anchored;
+    }
+
+    /** It is also false if a bolt may hold acked records in memory, which Nimbus has decided. */
     boolean commitsPromptly() {
-        return prompt;
+        return prompt && acksFollowState();
+    }
+
+    /** The same cause within one hour needs no second acceptance, so a worker may restart meanwhile. */
+    BooleanSupplier halt(String cause, String text) {
+        return new Halt(component, cause + TimeUnit.MILLISECONDS.toHours(System.currentTimeMillis()), text, reporter);
     }
 
     void watchForUnanchoredTuples() {
-        UnanchoredTuples.watch(route.senders(), () -> prompt = false);
+        UnanchoredTuples.watch(route.senders(), () -> anchored = false);
     }
 
     /** Reports whether an earlier process of this task has committed under this topology id. */

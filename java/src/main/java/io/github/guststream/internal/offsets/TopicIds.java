@@ -3,15 +3,19 @@
 package io.github.guststream.internal.offsets;
 
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -42,10 +46,18 @@ final class TopicIds {
     private final Map<String, String> ids = new ConcurrentHashMap<>();
     /** The ids in the commits from which the partitions have continued. */
     private final Map<TopicPartition, String> inheritedIds = new ConcurrentHashMap<>();
+    private final long refreshNanos;
+    private final Set<String> recreated = new HashSet<>();
+    /** It is null until the first look-up. */
+    private volatile Admin admin;
+    /** The look-up in progress, or null. */
+    private Future<?> refresh;
+    private long refreshedAt = System.nanoTime();
     private boolean warned;
 
     TopicIds(SpoutParts parts, Task task) {
         this.task = task;
+        refreshNanos = TimeUnit.MILLISECONDS.toNanos(parts.refreshPeriodMillis());
         properties = new HashMap<>(parts.properties());
         properties.keySet().removeAll(List.of("client.id", "interceptor.classes", "metric.reporters"));
     }
@@ -55,6 +67,8 @@ final class TopicIds {
         Set<String> topics = partitions.stream().map(partition -> ((TopicPartition) partition).topic()).collect(Collectors.toSet());
         ids.keySet().retainAll(topics);
         inheritedIds.keySet().retainAll(partitions);
+        recreated.retainAll(topics);
+        refresh = null;
         List<String> added = topics.stream().filter(topic -> !ids.containsKey(topic)).toList();
         if (added.isEmpty() || !task.feedsState()) {
             return;
@@ -69,27 +83,76 @@ final class TopicIds {
         }
     }
 
+    /** Returns the assigned topics that have got another id. It looks as often as the spout does for partitions, and does not wait. */
+    Set<String> recreated() {
+        if (refresh != null && refresh.isDone()) {
+            noteRecreated(refresh);
+            refresh = null;
+        } else if (refresh == null && System.nanoTime() - refreshedAt >= refreshNanos) {
+            refreshedAt = System.nanoTime();
+            List<String> known = ids.keySet().stream().filter(topic -> !ids.get(topic).equals(NO_ID)).toList();
+            refresh = known.isEmpty() ? null : describe(known);
+        }
+        return recreated.isEmpty() ? Set.of() : Set.copyOf(recreated);
+    }
+
+    /** Asks the brokers whether an assigned topic has got another id, and waits for them. */
+    boolean isRecreated(String topic) {
+        if (!recreated.contains(topic) && !ids.getOrDefault(topic, NO_ID).equals(NO_ID)) {
+            noteRecreated(describe(List.of(topic)));
+        }
+        return recreated.contains(topic);
+    }
+
+    private void noteRecreated(Future<?> answer) {
+        try {
+            idsIn(answer).forEach((topic, id) -> {
+                if (!id.equals(NO_ID) && !id.equals(ids.getOrDefault(topic, id))) {
+                    recreated.add(topic);
+                }
+            });
+        } catch (ExecutionException | ReflectiveOperationException e) {
+            LOG.debug("Spout {} cannot get the ids of its topics", task.component(), e); // The topic may be gone at present.
+        }
+    }
+
     private Map<String, String> find(List<String> topics) {
         try {
-            return describe(topics);
-        } catch (InterruptedException e) {
-            throw new InterruptException(e);
-        } catch (ExecutionException | ReflectiveOperationException | RuntimeException | LinkageError e) {
+            return idsIn(describe(topics));
+        } catch (ExecutionException | ReflectiveOperationException e) {
             LOG.warn("Spout {} cannot get the ids of the topics {}", task.component(), topics, e);
             return Map.of();
         }
     }
 
-    private Map<String, String> describe(List<String> topics) throws ExecutionException, InterruptedException, ReflectiveOperationException {
-        Method topicId = TopicDescription.class.getMethod("topicId"); // Clients before 2.8 lack it, and so open no connection.
-        Map<String, String> found = new HashMap<>();
-        try (Admin admin = Admin.create(properties)) {
-            Future<?> answer = (Future<?>) allDescriptions().invoke(admin.describeTopics(topics));
-            for (Map.Entry<?, ?> topic : ((Map<?, ?>) answer.get()).entrySet()) {
-                found.put((String) topic.getKey(), topicId.invoke(topic.getValue()).toString());
+    private Future<?> describe(List<String> topics) {
+        try {
+            TopicDescription.class.getMethod("topicId"); // Clients before 2.8 lack it, and so open no connection.
+            if (admin == null) {
+                admin = Admin.create(properties);
             }
+            return (Future<?>) allDescriptions().invoke(admin.describeTopics(topics));
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private static Map<String, String> idsIn(Future<?> answer) throws ExecutionException, ReflectiveOperationException {
+        Map<String, String> found = new HashMap<>();
+        try {
+            for (Map.Entry<?, ?> topic : ((Map<?, ?>) answer.get()).entrySet()) {
+                found.put((String) topic.getKey(), TopicDescription.class.getMethod("topicId").invoke(topic.getValue()).toString());
+            }
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
         }
         return found;
+    }
+
+    void close() {
+        if (admin != null) {
+            admin.close(Duration.ZERO);
+        }
     }
 
     /** Release 3.1 has renamed the method. */

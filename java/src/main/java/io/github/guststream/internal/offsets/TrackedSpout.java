@@ -18,6 +18,10 @@ final class TrackedSpout extends ForwardingSpout implements StoresPosition {
     private final List<String> rivals;
     /** It is null if the spout runs as on Storm. */
     private Tracker tracker;
+    /** It is null if the spout is not recognized. */
+    private AckedOffsets acked;
+    /** Whether the worker has activated the spout, and the spout has yet to be told. */
+    private boolean activationDue;
 
     TrackedSpout(ISpout spout, Route route, List<String> rivals) {
         super(spout);
@@ -28,13 +32,34 @@ final class TrackedSpout extends ForwardingSpout implements StoresPosition {
     @Override
     public void open(Map<String, Object> conf, TopologyContext context, SpoutOutputCollector collector) {
         spout.open(conf, context, collector);
+        acked = Recognition.ackedOffsetsOf(innermost());
         if (!Boolean.FALSE.equals(conf.get(KEY))) {
             tracker = Recognition.attach(innermost(), conf, collector, new Task(conf, context, route, collector), rivals);
         }
     }
 
     @Override
+    public void activate() {
+        activationDue = true;
+        activateUnlessHalted();
+    }
+
+    private void activateUnlessHalted() {
+        if (tracker == null || tracker.mayStart()) {
+            activationDue = false;
+            spout.activate();
+        }
+    }
+
+    @Override
     public void nextTuple() {
+        if (activationDue) {
+            activateUnlessHalted();
+            return;
+        }
+        if (tracker != null) {
+            tracker.followTopics();
+        }
         commitIfDue(); // The spout may wait in its poll.
         spout.nextTuple();
     }
@@ -43,11 +68,21 @@ final class TrackedSpout extends ForwardingSpout implements StoresPosition {
     @Override
     public void ack(Object messageId) {
         spout.ack(messageId);
-        commitIfDue();
+        if (acked == null || !acked.isFullAfterAck()) {
+            commitIfDue();
+        } else if (tracker != null) {
+            tracker.commitEarly();
+        } else {
+            acked.commit();
+        }
     }
 
     @Override
     public void deactivate() {
+        if (activationDue) {
+            activationDue = false;
+            return;
+        }
         spout.deactivate();
         storePosition();
     }

@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -33,6 +34,7 @@ final class Tracker {
     private final boolean maySkip;
     private final TopicIds topicIds;
     private final Starts starts;
+    private final StartCheck startCheck;
     private final Committer committer;
     private final Listings listings;
     private final Map<TopicPartition, Ledger> ledgers = new HashMap<>();
@@ -48,6 +50,7 @@ final class Tracker {
         this.maySkip = maySkip;
         topicIds = new TopicIds(parts, task);
         starts = new Starts(parts, topicIds, task);
+        startCheck = new StartCheck(parts, starts, task);
         listings = new Listings(parts.consumer);
         committer = new Committer(parts, topicIds, task);
         stormsNanos = TimeUnit.MILLISECONDS.toNanos(parts.commitPeriodMillis());
@@ -56,6 +59,19 @@ final class Tracker {
     void attach() {
         Object consumer = Proxy.newProxyInstance(Consumer.class.getClassLoader(), new Class<?>[] {Consumer.class}, (self, method, args) -> call(method, args));
         parts.replace(consumer, new Listener(parts.listener, ledgers, this::assigned));
+    }
+
+    boolean mayStart() {
+        return startCheck.passes();
+    }
+
+    /** Makes the spout begin those topics again that were created again. */
+    void followTopics() {
+        Set<String> recreated = topicIds.recreated();
+        if (!recreated.isEmpty()) {
+            LOG.warn("The topics {} of the spout {} were created again", recreated, task.component());
+            parts.revoke(recreated);
+        }
     }
 
     private Object call(Method method, Object[] args) throws Throwable {
@@ -78,12 +94,13 @@ final class Tracker {
                 }
                 return forward(method, args);
             case "assign":
-                committer.sendAndWait(positions());
+                committer.sendAndWait(positions(usesRanges()));
                 topicIds.follow((Collection<?>) args[0]);
                 assigning = true;
                 return forward(method, args);
             case "close":
                 commitBeforeClose();
+                topicIds.close();
                 return forward(method, args);
             default:
                 return forward(method, args);
@@ -127,7 +144,7 @@ final class Tracker {
         committer.retain(ledgers.keySet());
         parts.managers.forEach((partition, manager) ->
                 ledgers.computeIfAbsent(partition, unused -> new Ledger(starts.take(partition, manager.getCommittedOffset()))));
-        committer.sendAndWait(positions());
+        committer.sendAndWait(positions(usesRanges()));
         noteFirstCommit();
         if (!ledgers.isEmpty()) {
             starts.assigned();
@@ -135,13 +152,14 @@ final class Tracker {
     }
 
     private void noteFirstCommit() {
-        if (committer.hasStoredAny() && Start.ignoresOffsets(parts.strategy())) {
+        boolean matters = task.feedsState() || Start.ignoresOffsets(parts.strategy());
+        if (matters && committer.hasStoredAny()) {
             task.noteStarted();
         }
     }
 
     private boolean usesRanges() {
-        return maySkip && task.commitsPromptly();
+        return maySkip && task.acksFollowState();
     }
 
     @SuppressWarnings("deprecation") // Only Kafka 4 has the other constructor, and the spout does not use what that adds.
@@ -159,6 +177,9 @@ final class Tracker {
 
     private <K, V> List<ConsumerRecord<K, V>> unfinished(TopicPartition partition, List<ConsumerRecord<K, V>> records) {
         Ledger ledger = ledgers.get(partition);
+        if (!records.isEmpty() && ledger.hasPassed(records.get(0).offset()) && topicIds.isRecreated(partition.topic())) {
+            return List.of(); // They come again after followTopics.
+        }
         if (!usesRanges()) {
             ledger.dropInherited();
         }
@@ -173,13 +194,13 @@ final class Tracker {
         return left.isEmpty() && retrying ? records.stream().limit(1).toList() : left;
     }
 
-    private Map<TopicPartition, Position> positions() {
+    private Map<TopicPartition, Position> positions(boolean withRanges) {
         Map<TopicPartition, Position> positions = new HashMap<>();
         ledgers.forEach((partition, ledger) -> {
             ledger.passed(parts.managers.get(partition).getCommittedOffset());
             Position position = ledger.position();
             if (position != null) {
-                positions.put(partition, usesRanges() ? position : new Position(position.offset(), List.of()));
+                positions.put(partition, withRanges ? position : new Position(position.offset(), List.of()));
             }
         });
         return positions;
@@ -191,8 +212,13 @@ final class Tracker {
         boolean prompt = task.commitsPromptly() || committer.isFailing();
         long period = prompt ? Math.min(committer.period(now), stormsNanos) : stormsNanos;
         if (now - lastCommit >= period) {
-            commit();
+            commitEarly();
         }
+    }
+
+    /** Begins a commit while the bolts go on. Where they may hold acked records, it names no more as finished than Storm's would. */
+    void commitEarly() {
+        commit(usesRanges() && task.commitsPromptly());
     }
 
     /** Begins a commit unless one has only just failed, and reports whether the present position is stored. It does not wait for the broker. */
@@ -202,23 +228,23 @@ final class Tracker {
         }
         long now = System.nanoTime();
         boolean backsOff = committer.isFailing() && now - lastCommit < committer.period(now);
-        return !backsOff && commit();
+        return !backsOff && commit(usesRanges());
     }
 
-    private boolean commit() {
+    private boolean commit(boolean withRanges) {
         lastCommit = System.nanoTime();
         parts.advance();
         if (!committer.isReady()) {
             return false;
         }
         noteFirstCommit();
-        return committer.send(positions());
+        return committer.send(positions(withRanges));
     }
 
     /** Commits, and waits briefly for the broker. */
     void commitAndWait() {
         parts.advance();
-        if (!committer.sendAndWait(positions())) {
+        if (!committer.sendAndWait(positions(usesRanges()))) {
             LOG.warn("Spout {} has not stored its position, so its last records may be read again", task.component());
         }
     }

@@ -39,6 +39,9 @@ public interface Store extends AutoCloseable {
     /** Has a gap recorded. It must precede the deletion of stored content that the task cannot restore. */
     default void emptying() {}
 
+    /** Has a gap recorded from now on. It must precede the first ack that no commit covers. */
+    default void abandoning() {}
+
     /** Drops the changes since the last commit. */
     void discard();
 

@@ -43,7 +43,7 @@ final class Admission {
         position.reload();
         if (!stored.equals(List.of(today))) {
             stored.stream().map(Fingerprint::streams).filter(old -> !old.isEmpty() && Collections.disjoint(old, today.streams())).findFirst()
-                    .ifPresent(old -> position.restart("it was fed by the streams " + old + ", and " + today.streams() + " have txids of their own",
+                    .ifPresent(old -> position.restart("it was fed by the streams " + old + ", and " + today.streams() + " would add their input to it",
                             "To start from zero, submit the topology under another name, or kill it and run gust state rm TOPOLOGY --all-machines."));
             Metadata.FINGERPRINT.write(store, List.of(today.line()));
             store.commit();

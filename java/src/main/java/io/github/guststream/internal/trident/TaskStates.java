@@ -6,6 +6,8 @@ import io.github.guststream.internal.store.Store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -30,9 +32,10 @@ final class TaskStates {
      *
      * @param stores opens a state by the part of its name that follows the component's
      * @param coordinator reads the txid that a stream is to commit next
+     * @param halts makes a {@code Halt} from its cause and its text
      */
     record Environment(String component, Supplier<Graph> graph, Function<String, Store> stores, ToLongFunction<String> coordinator,
-            Consumer<Throwable> warnings) {}
+            Consumer<Throwable> warnings, BiFunction<String, String, BooleanSupplier> halts) {}
 
     private final List<StoredMapState> all = new ArrayList<>();
     private final List<Store> stores = new ArrayList<>();
@@ -101,7 +104,7 @@ final class TaskStates {
         Store store = environment.stores.apply(Graph.part(making) + suffix);
         stores.add(store);
         Position position = new Position(name, store, () -> fingerprint.streams().stream().mapToLong(environment.coordinator).max().orElse(0),
-                environment.warnings);
+                environment);
         Admission.admit(name, store, position, fingerprint, fingerprints, "drop".equals(conf.get("gust.state.on.change")));
         StoredMapState state = new StoredMapState(name, store, position, StoredMapState.CACHE_BYTES);
         made.add(state);

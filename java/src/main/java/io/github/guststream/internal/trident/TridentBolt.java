@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.trident;
 
+import io.github.guststream.internal.drain.Halt;
 import io.github.guststream.state.InternalStore;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +65,8 @@ public final class TridentBolt implements IBolt, ICredentialsListener {
                     + " gust explain lists what a crash would erase."));
         }
         states.prepare(new TaskStates.Environment(context.getThisComponentId(), () -> graph(context),
-                part -> InternalStore.open(part, StoredMapState.ENCODER, conf, context), stream -> nextTxid(conf, stream), collector::reportError));
+                part -> InternalStore.open(part, StoredMapState.ENCODER, conf, context), stream -> nextTxid(conf, stream), collector::reportError,
+                (cause, text) -> new Halt(context.getThisComponentId(), cause, text, collector)));
         bolt.prepare(conf, context, collector);
     }
 

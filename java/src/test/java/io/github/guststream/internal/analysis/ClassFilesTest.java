@@ -55,18 +55,18 @@ class ClassFilesTest {
             byte[] damaged = whole.clone();
             damaged[i]++;
             Files.write(file, damaged);
-            assertTrue(Survey.describe(files, List.of("app.B"), List.of("last.a")).matches(".*\"(fields|error)\":.*"));
+            assertTrue(Survey.describe(files, List.of("app.B"), List.of("last.a"), List.of("last")).matches(".*\"(fields|error)\":.*"));
         }
         Files.write(file, Arrays.copyOf(whole, 40));
         assertEquals("{\"class\":\"app.B\",\"error\":\"the class app.B is missing or cannot be read\"}",
-                Survey.describe(files, List.of("org.apache.storm.topology.BasicBoltExecutor", "app.B"), List.of()));
+                Survey.describe(files, List.of("org.apache.storm.topology.BasicBoltExecutor", "app.B"), List.of(), List.of()));
     }
 
     @Test
     void listsTheNamedFieldsThatDoNotExist() throws IOException {
         ClassLoader files = Bolts.compileWithBase(dir, "class Service { int totals; } class B extends Base { static int all; Service service; Runnable plugin;"
                 + " void setUp(TopologyContext c) { service = new Service(); } void run(Tuple t, String k) { service.totals++; } }");
-        String answer = Survey.describe(files, List.of("app.B"), List.of("out", "service.totals", "service.total", "plugin.hidden", "all"));
+        String answer = Survey.describe(files, List.of("app.B"), List.of("out", "service.totals", "service.total", "plugin.hidden", "all"), List.of());
         assertEquals("\"unknown\":{\"service.total\":[\"service.totals\"],\"all\":[\"service\", \"plugin\", \"out\"]}}",
                 answer.substring(answer.indexOf("\"unknown")));
     }

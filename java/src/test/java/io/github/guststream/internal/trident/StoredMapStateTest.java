@@ -35,6 +35,7 @@ class StoredMapStateTest {
     private static final ValueUpdater<Object> INCREMENT = old -> old == null ? 1L : (Long) old + 1;
 
     private final List<String> warnings = new ArrayList<>();
+    private boolean accepted = true;
     private MemoryStore store = new MemoryStore();
     private long cacheBytes = StoredMapState.CACHE_BYTES;
     private long coordinator = 1;
@@ -64,7 +65,24 @@ class StoredMapStateTest {
 
     private void crash() {
         store = store.reopen();
-        state = new StoredMapState(NAME, store, new Position(NAME, store, () -> coordinator, e -> warnings.add(e.getMessage())), cacheBytes);
+        TaskStates.Environment environment = new TaskStates.Environment(NAME, null, null, null, e -> warnings.add(e.getMessage()), (cause, text) -> {
+            warnings.add(text);
+            return () -> accepted;
+        });
+        state = new StoredMapState(NAME, store, new Position(NAME, store, () -> coordinator, environment), cacheBytes);
+    }
+
+    @Test
+    void waitsForAnAcceptanceIfItsTxidsGoBackOrSkip() {
+        batch(1, () -> { });
+        batch(2, () -> { });
+        coordinator = 1;
+        accepted = false;
+        assertThrows(FailedException.class, () -> state.advance(1));
+        assertThrows(FailedException.class, () -> state.advance(9));
+        accepted = true;
+        batch(9, () -> { });
+        assertMentions(warnings, "went back from 2 to 1", "lacks the batches 3 to 8");
     }
 
     private void batch(long txid, Runnable work) {

@@ -70,7 +70,7 @@ class TaskStatesTest {
             TaskStates states = new TaskStates();
             states.prepare(new TaskStates.Environment(id, () -> new Graph(topology),
                     part -> stores.compute(id + "/" + part, (name, old) -> old == null ? new MemoryStore() : old.reopen()),
-                    stream -> 1, e -> warnings.add(e.getMessage())));
+                    stream -> 1, e -> warnings.add(e.getMessage()), (cause, text) -> () -> warnings.add(text)));
             states.adopt(topology.get_bolts().get(id).get_bolt_object().get_serialized_java()).nodes().stream().filter(node -> node.stateInfo != null)
                     .forEach(node -> made.put(node.stateInfo.id, node.stateInfo.spec.stateFactory.makeState(conf, null, 0, 1)));
         }
