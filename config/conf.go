@@ -48,6 +48,15 @@ func (c Conf) Has(key string) bool {
 	return c[key] != nil
 }
 
+// SetStrings sets a key to a list, or removes it if that is empty.
+func (c Conf) SetStrings(key string, values []string) {
+	delete(c, key)
+	for _, value := range values {
+		list, _ := c[key].([]any)
+		c[key] = append(list, value)
+	}
+}
+
 // Keys returns the keys in ascending order.
 func (c Conf) Keys() []string {
 	return slices.Sorted(maps.Keys(c))

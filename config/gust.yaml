@@ -33,10 +33,13 @@ keys:
     doc: Whether a submit replaces the running topology of the same name. Give it to storm jar with -c. See docs/operate/updating.md.
   - key: gust.update.removed
     checks: [{is: IsStringOrStringList}]
-    doc: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored. An entry BOLT/FIELD deletes a kept field if it no longer fits.
+    doc: Components whose keyed state a submit or an update does not continue. A state that no task opens stays stored, unless it is a dataflow's, and one that no longer fits starts empty. An entry BOLT/FIELD deletes a kept field if it no longer fits.
+  - key: gust.update.accepted
+    checks: [{is: IsStringOrStringList}]
+    doc: Differences from the stored keyed state with which a submit or an update goes on all the same. Its refusal gives their names.
   - key: gust.update.renamed
     checks: [{is: IsStringOrStringList}]
-    doc: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.
+    doc: Components that a submit or an update renames, each as OLD=NEW. Their keyed states move to the new names.
   - key: gust.update.keys
     checks: [{is: IsString}]
     doc: The format of the keys of the states that an update rescales, if it cannot be inferred. See docs/operate/rescaling-state.md.
@@ -341,6 +344,9 @@ keys:
   - key: gust.kafka.position.continued
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
     doc: Nimbus lists in a topology's conf the first-poll strategies with which each Kafka spout continues from its committed offsets. Do not set it.
+  - key: gust.kafka.position.prompt
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Object}]
+    doc: Nimbus notes in a topology's conf whether each Kafka spout commits its offsets promptly, or why not. Do not set it.
   - key: gust.topology.site.workers
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Number}]
     doc: Number of workers of a topology in each site; a site that is not listed gets topology.workers.

@@ -131,6 +131,8 @@ const (
 	GustKafkaPosition = "gust.kafka.position"
 	// GustKafkaPositionContinued: Nimbus lists in a topology's conf the first-poll strategies with which each Kafka spout continues from its committed offsets. Do not set it.
 	GustKafkaPositionContinued = "gust.kafka.position.continued"
+	// GustKafkaPositionPrompt: Nimbus notes in a topology's conf whether each Kafka spout commits its offsets promptly, or why not. Do not set it.
+	GustKafkaPositionPrompt = "gust.kafka.position.prompt"
 	// GustKafkaSpouts: Consumer properties that replace those of Storm's Kafka spout, as a map from a spout's id, or "*" for all, to properties. A topology's properties add to those in storm.yaml. See docs/multi-site/regions.md.
 	GustKafkaSpouts = "gust.kafka.spouts"
 	// GustLogviewerSecret: A secret of at least 16 characters that the UI and all logviewers share. If logins are required, the UI needs it to fetch logs on behalf of its caller. See docs/operate/logs.md.
@@ -329,6 +331,8 @@ const (
 	GustUiLagStores = "gust.ui.lag.stores"
 	// GustUnenforcedKeys: Storm keys that request a protection without which the daemons should run, usually because gust lacks it. Each is logged as a warning. See docs/start/migrate-from-storm.md.
 	GustUnenforcedKeys = "gust.unenforced.keys"
+	// GustUpdateAccepted: Differences from the stored keyed state with which a submit or an update goes on all the same. Its refusal gives their names.
+	GustUpdateAccepted = "gust.update.accepted"
 	// GustUpdateClient: The mark by which storm jar recognizes the updates that its main class has submitted. Do not set it.
 	GustUpdateClient = "gust.update.client"
 	// GustUpdateDeadlineSecs: Seconds after its start at which a new version that still has trouble has failed, or 120 if it is not set.
@@ -343,9 +347,9 @@ const (
 	GustUpdateKeysIntegerBits = "gust.update.keys.integer.bits"
 	// GustUpdateKeysTrusted: Whether an update may move the entries of a bolt whose tasks are too few to check its keys.
 	GustUpdateKeysTrusted = "gust.update.keys.trusted"
-	// GustUpdateRemoved: Components with keyed state that an update removes. The state of a dataflow's operator is deleted, and any other stays stored. An entry BOLT/FIELD deletes a kept field if it no longer fits.
+	// GustUpdateRemoved: Components whose keyed state a submit or an update does not continue. A state that no task opens stays stored, unless it is a dataflow's, and one that no longer fits starts empty. An entry BOLT/FIELD deletes a kept field if it no longer fits.
 	GustUpdateRemoved = "gust.update.removed"
-	// GustUpdateRenamed: Components that an update renames, each as OLD=NEW. Their keyed states move to the new names.
+	// GustUpdateRenamed: Components that a submit or an update renames, each as OLD=NEW. Their keyed states move to the new names.
 	GustUpdateRenamed = "gust.update.renamed"
 	// GustUpdateRollback: Whether Nimbus rolls back a new version that has failed. It does unless this is false.
 	GustUpdateRollback = "gust.update.rollback"
@@ -1517,6 +1521,7 @@ var keyTable = [...]keySpec{
 	{key: GustRebalanceReplayEarly, field: "GUST_REBALANCE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustTopologyUpdate, field: "GUST_TOPOLOGY_UPDATE", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustUpdateRemoved, field: "GUST_UPDATE_REMOVED", class: classGust, def: "", checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustUpdateAccepted, field: "GUST_UPDATE_ACCEPTED", class: classGust, def: "", checks: []check{{is: "IsStringOrStringList"}}},
 	{key: GustUpdateRenamed, field: "GUST_UPDATE_RENAMED", class: classGust, def: "", checks: []check{{is: "IsStringOrStringList"}}},
 	{key: GustUpdateKeys, field: "GUST_UPDATE_KEYS", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustUpdateKeysTrusted, field: "GUST_UPDATE_KEYS_TRUSTED", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
@@ -1604,6 +1609,7 @@ var keyTable = [...]keySpec{
 	{key: GustKafkaSpouts, field: "GUST_KAFKA_SPOUTS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.util.Map"}}}},
 	{key: GustKafkaPosition, field: "GUST_KAFKA_POSITION", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustKafkaPositionContinued, field: "GUST_KAFKA_POSITION_CONTINUED", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.util.Map"}}}},
+	{key: GustKafkaPositionPrompt, field: "GUST_KAFKA_POSITION_PROMPT", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.Object"}}}},
 	{key: GustTopologySiteWorkers, field: "GUST_TOPOLOGY_SITE_WORKERS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.Number"}}}},
 	{key: GustTopologyBorderPending, field: "GUST_TOPOLOGY_BORDER_PENDING", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustTopologyBorderFailures, field: "GUST_TOPOLOGY_BORDER_FAILURES", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
@@ -1677,38 +1683,39 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	335, 332, 333, 331, 334, 330, 329, 226, 225, 517, 516, 224, 453, 423, 312, 313, 314, 425, 368, 481,
 	438, 439, 411, 422, 416, 414, 413, 415, 421, 412, 418, 417, 419, 420, 147, 195, 194, 193, 190, 191,
-	424, 146, 189, 192, 309, 555, 554, 556, 557, 630, 629, 628, 558, 602, 604, 600, 603, 601, 599, 566,
-	625, 565, 567, 606, 619, 570, 568, 569, 605, 571, 575, 574, 572, 573, 521, 612, 613, 611, 553, 577,
-	580, 592, 589, 576, 591, 587, 578, 588, 579, 590, 586, 642, 640, 641, 643, 637, 644, 639, 638, 545,
-	547, 597, 548, 549, 635, 636, 524, 624, 563, 627, 564, 562, 626, 648, 651, 655, 646, 674, 645, 654,
-	657, 664, 665, 667, 668, 647, 670, 658, 673, 671, 661, 649, 650, 656, 652, 653, 672, 659, 660, 666,
-	663, 662, 669, 535, 550, 560, 561, 598, 559, 594, 593, 596, 595, 616, 618, 615, 617, 623, 631, 634,
-	633, 621, 608, 546, 609, 610, 614, 607, 622, 620, 525, 632, 520, 551, 552, 519, 536, 533, 531, 532,
-	528, 530, 529, 526, 527, 534, 537, 543, 544, 523, 538, 540, 541, 539, 542, 522, 584, 581, 585, 583,
-	582, 454, 452, 679, 390, 389, 391, 373, 375, 374, 367, 392, 393, 388, 382, 380, 379, 381, 387, 378,
-	384, 383, 385, 386, 377, 376, 372, 460, 287, 288, 358, 357, 352, 284, 435, 436, 344, 347, 465, 283,
-	355, 343, 286, 337, 339, 338, 440, 350, 233, 293, 354, 348, 154, 346, 153, 294, 231, 437, 518, 285,
-	349, 345, 176, 156, 152, 155, 160, 169, 168, 167, 166, 171, 170, 173, 158, 162, 161, 163, 165, 164,
-	172, 159, 151, 356, 360, 351, 232, 359, 316, 143, 487, 410, 142, 488, 409, 141, 140, 489, 144, 464,
-	463, 462, 461, 455, 459, 457, 458, 456, 336, 328, 490, 289, 291, 290, 227, 491, 315, 468, 492, 493,
-	494, 467, 450, 449, 234, 307, 495, 216, 217, 218, 325, 324, 323, 320, 318, 319, 322, 280, 120, 282,
-	145, 196, 229, 228, 340, 342, 341, 107, 300, 230, 252, 680, 326, 254, 256, 257, 255, 263, 321, 277,
-	262, 261, 259, 258, 266, 274, 273, 272, 271, 264, 276, 270, 269, 265, 275, 268, 267, 260, 253, 213,
-	471, 515, 470, 473, 476, 472, 474, 475, 239, 149, 150, 148, 477, 478, 496, 497, 482, 486, 483, 498,
-	485, 484, 281, 466, 469, 327, 499, 500, 501, 502, 503, 504, 505, 157, 174, 197, 451, 223, 292, 102,
-	675, 676, 506, 301, 507, 238, 237, 508, 302, 205, 203, 304, 305, 306, 235, 202, 303, 207, 212, 209,
-	208, 211, 210, 204, 236, 206, 353, 428, 433, 432, 441, 244, 443, 444, 429, 430, 431, 243, 445, 434,
-	247, 251, 278, 426, 427, 509, 510, 188, 249, 245, 250, 248, 177, 187, 186, 183, 182, 185, 184, 179,
-	178, 181, 180, 246, 299, 279, 295, 201, 442, 198, 296, 298, 297, 7, 310, 311, 25, 46, 24, 23,
-	111, 89, 99, 514, 133, 135, 136, 134, 132, 100, 5, 128, 129, 130, 131, 127, 84, 87, 85, 86,
-	80, 81, 82, 83, 71, 77, 78, 22, 19, 21, 20, 13, 1, 12, 31, 29, 79, 103, 48, 49,
-	51, 50, 98, 90, 92, 91, 72, 73, 9, 121, 54, 55, 53, 2, 3, 115, 114, 104, 139, 63,
-	62, 52, 28, 58, 27, 26, 222, 138, 15, 16, 108, 116, 97, 96, 47, 40, 43, 38, 42, 41,
-	37, 11, 10, 44, 36, 45, 59, 112, 56, 64, 137, 123, 124, 125, 126, 122, 39, 34, 57, 32,
-	33, 65, 67, 68, 66, 109, 110, 113, 18, 4, 95, 220, 88, 94, 93, 105, 106, 214, 219, 215,
-	221, 0, 677, 69, 70, 8, 30, 14, 74, 75, 76, 35, 60, 175, 511, 101, 200, 17, 119, 117,
-	118, 512, 370, 394, 364, 365, 366, 395, 396, 397, 361, 480, 408, 402, 400, 399, 401, 407, 398, 404,
-	403, 405, 406, 371, 362, 369, 363, 513, 317, 241, 240, 242, 308, 6, 199, 61, 446, 448, 447, 678,
+	424, 146, 189, 192, 309, 556, 555, 557, 558, 632, 631, 630, 559, 603, 605, 601, 604, 602, 600, 567,
+	627, 566, 568, 607, 621, 571, 569, 570, 606, 572, 576, 575, 573, 574, 521, 613, 614, 615, 612, 554,
+	578, 581, 593, 590, 577, 592, 588, 579, 589, 580, 591, 587, 644, 642, 643, 645, 639, 646, 641, 640,
+	546, 548, 598, 549, 550, 637, 638, 524, 626, 564, 629, 565, 563, 628, 650, 653, 657, 648, 676, 647,
+	656, 659, 666, 667, 669, 670, 649, 672, 660, 675, 673, 663, 651, 652, 658, 654, 655, 674, 661, 662,
+	668, 665, 664, 671, 536, 551, 561, 562, 599, 560, 595, 594, 597, 596, 618, 620, 617, 619, 625, 633,
+	636, 635, 623, 609, 547, 610, 611, 616, 608, 624, 622, 525, 634, 520, 552, 553, 519, 527, 537, 534,
+	532, 533, 529, 531, 530, 526, 528, 535, 538, 544, 545, 523, 539, 541, 542, 540, 543, 522, 585, 582,
+	586, 584, 583, 454, 452, 681, 390, 389, 391, 373, 375, 374, 367, 392, 393, 388, 382, 380, 379, 381,
+	387, 378, 384, 383, 385, 386, 377, 376, 372, 460, 287, 288, 358, 357, 352, 284, 435, 436, 344, 347,
+	465, 283, 355, 343, 286, 337, 339, 338, 440, 350, 233, 293, 354, 348, 154, 346, 153, 294, 231, 437,
+	518, 285, 349, 345, 176, 156, 152, 155, 160, 169, 168, 167, 166, 171, 170, 173, 158, 162, 161, 163,
+	165, 164, 172, 159, 151, 356, 360, 351, 232, 359, 316, 143, 487, 410, 142, 488, 409, 141, 140, 489,
+	144, 464, 463, 462, 461, 455, 459, 457, 458, 456, 336, 328, 490, 289, 291, 290, 227, 491, 315, 468,
+	492, 493, 494, 467, 450, 449, 234, 307, 495, 216, 217, 218, 325, 324, 323, 320, 318, 319, 322, 280,
+	120, 282, 145, 196, 229, 228, 340, 342, 341, 107, 300, 230, 252, 682, 326, 254, 256, 257, 255, 263,
+	321, 277, 262, 261, 259, 258, 266, 274, 273, 272, 271, 264, 276, 270, 269, 265, 275, 268, 267, 260,
+	253, 213, 471, 515, 470, 473, 476, 472, 474, 475, 239, 149, 150, 148, 477, 478, 496, 497, 482, 486,
+	483, 498, 485, 484, 281, 466, 469, 327, 499, 500, 501, 502, 503, 504, 505, 157, 174, 197, 451, 223,
+	292, 102, 677, 678, 506, 301, 507, 238, 237, 508, 302, 205, 203, 304, 305, 306, 235, 202, 303, 207,
+	212, 209, 208, 211, 210, 204, 236, 206, 353, 428, 433, 432, 441, 244, 443, 444, 429, 430, 431, 243,
+	445, 434, 247, 251, 278, 426, 427, 509, 510, 188, 249, 245, 250, 248, 177, 187, 186, 183, 182, 185,
+	184, 179, 178, 181, 180, 246, 299, 279, 295, 201, 442, 198, 296, 298, 297, 7, 310, 311, 25, 46,
+	24, 23, 111, 89, 99, 514, 133, 135, 136, 134, 132, 100, 5, 128, 129, 130, 131, 127, 84, 87,
+	85, 86, 80, 81, 82, 83, 71, 77, 78, 22, 19, 21, 20, 13, 1, 12, 31, 29, 79, 103,
+	48, 49, 51, 50, 98, 90, 92, 91, 72, 73, 9, 121, 54, 55, 53, 2, 3, 115, 114, 104,
+	139, 63, 62, 52, 28, 58, 27, 26, 222, 138, 15, 16, 108, 116, 97, 96, 47, 40, 43, 38,
+	42, 41, 37, 11, 10, 44, 36, 45, 59, 112, 56, 64, 137, 123, 124, 125, 126, 122, 39, 34,
+	57, 32, 33, 65, 67, 68, 66, 109, 110, 113, 18, 4, 95, 220, 88, 94, 93, 105, 106, 214,
+	219, 215, 221, 0, 679, 69, 70, 8, 30, 14, 74, 75, 76, 35, 60, 175, 511, 101, 200, 17,
+	119, 117, 118, 512, 370, 394, 364, 365, 366, 395, 396, 397, 361, 480, 408, 402, 400, 399, 401, 407,
+	398, 404, 403, 405, 406, 371, 362, 369, 363, 513, 317, 241, 240, 242, 308, 6, 199, 61, 446, 448,
+	447, 680,
 }
 
 // idleGroups are the keys that have no effect in gust.

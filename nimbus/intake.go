@@ -13,11 +13,13 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/security/authz"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -55,37 +57,70 @@ func (i intake) Admit(ctx context.Context, r rollout.Submit) (*model.Submission,
 	if err != nil {
 		return nil, err
 	}
-	if s.Jar, err = n.inbox.jar(r.Jar); err != nil {
+	if s.Jar, err = i.uploadedJar(ctx, r); err != nil {
 		return nil, err
 	}
-	if !uploadedBy(s.Jar, n.guard.User(ctx)) {
-		return nil, n.guard.Record(ctx, r.Name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", authz.CallerOf(ctx))))
+	if err := n.engines.ForSubmit(s); err != nil || r.Replaces {
+		return s, err
 	}
-	return s, n.engines.ForSubmit(s)
+	return s, n.rollout.CheckSubmit(ctx, s)
+}
+
+func (i intake) uploadedJar(ctx context.Context, r rollout.Submit) (string, error) {
+	jar, err := i.n.inbox.jar(r.Jar)
+	if err == nil && !uploadedBy(jar, i.n.guard.User(ctx)) {
+		return "", i.n.guard.Record(ctx, r.Name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", authz.CallerOf(ctx))))
+	}
+	return jar, err
+}
+
+func (i intake) arrivalOf(ctx context.Context, r rollout.Submit) replication.Arrival {
+	a := replication.Arrival{Kind: update.Submitted, Replaces: r.Replaces}
+	if r.Replaces {
+		a.Kind = update.Updated
+	}
+	a.Analyse = i.n.patience.Analyser(func() (string, error) { return i.uploadedJar(ctx, r) })
+	return a
+}
+
+// storedJar returns the file of a stored version's JAR.
+func (i intake) storedJar(id string) (string, error) {
+	jar, err := i.n.blobs.Open(model.JarKey(id))
+	if err != nil {
+		return "", fmt.Errorf("open the JAR of that version: %w", err)
+	}
+	return jar.Name(), jar.Close()
+}
+
+// checkOverrides refuses the conf of a rebalance if the topology's keyed states would no longer fit.
+func (i intake) checkOverrides(ctx context.Context, t *model.Topology, merged config.Conf) error {
+	analyse := i.n.patience.Analyser(func() (string, error) { return i.storedJar(t.ID) })
+	return i.n.replication.CheckOverrides(ctx, t, merged, replication.Arrival{Kind: update.Updated, CannotEmpty: true, Analyse: analyse})
 }
 
 // Readmit gives the code of an earlier version a new id. Its conf was completed when it was submitted, so only the checks that depend on the
 // present cluster are repeated.
-func (i intake) Readmit(ctx context.Context, t *model.Topology, earlier *model.Code) (*model.Submission, error) {
+func (i intake) Readmit(ctx context.Context, t *model.Topology, earlier *model.Code, kind update.Kind) (*model.Submission, error) {
 	n := i.n
-	jar, err := n.blobs.Open(model.JarKey(earlier.Conf.String(config.StormId, "")))
+	jar, err := i.storedJar(earlier.Conf.String(config.StormId, ""))
 	if err != nil {
-		return nil, fmt.Errorf("open the JAR of that version: %w", err)
+		return nil, err
 	}
-	defer func() { _ = jar.Close() }() // only its name is used
 	stem := t.Name()
 	if t.MultiSite != nil {
 		stem += "-" + n.cfg.Site.Name
 	}
-	sub := submission{id: n.newID(stem), name: t.Name(), owner: t.Base.GetOwner(), principal: t.Base.GetPrincipal(), replaces: true}
+	sub := submission{id: n.newID(stem), name: t.Name(), owner: t.Base.GetOwner(), principal: t.Base.GetPrincipal()}
+	sub.arrival = replication.Arrival{Kind: kind, Replaces: true, Admitted: true, Analyse: n.patience.Analyser(func() (string, error) { return jar, nil })}
 	earlier.Conf[config.StormId] = sub.id
 	if err := n.admission.CheckWhole(earlier.Conf, earlier.User, n.blobs.Has); err != nil {
 		return nil, err
 	}
-	s := &model.Submission{ID: sub.id, Jar: jar.Name()}
-	if s.State, err = n.newTopology(ctx, sub, n.cfg.Site.Name, earlier, storm.TopologyStatus_ACTIVE); err != nil {
+	s, err := n.newTopology(ctx, sub, n.cfg.Site.Name, earlier, storm.TopologyStatus_ACTIVE)
+	if err != nil {
 		return nil, err
 	}
+	s.Jar = jar
 	return s, n.engines.ForReturn(s)
 }
 

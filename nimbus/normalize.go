@@ -11,14 +11,14 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
 
 // submission holds the properties of a new topology that Nimbus determines itself.
 type submission struct {
-	// replaces is true for the next version of a running topology.
-	replaces bool
+	arrival replication.Arrival
 	// placement is set for a site part, whose home site has computed it.
 	placement multisite.Placement
 	id        string

@@ -185,6 +185,9 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 	if err := replication.CheckSettings(overrides, t.Code); err != nil {
 		return "", err
 	}
+	if err := (intake{n}).checkOverrides(ctx, t, merged); err != nil {
+		return "", err
+	}
 	if err := n.checkNamedBlobs(ctx, overrides, storm.NewStormTopology()); err != nil {
 		return "", err
 	}

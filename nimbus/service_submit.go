@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
@@ -72,6 +73,9 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if err := n.credentials.Obtain(ctx, s); err != nil {
 		return err
 	}
+	if err := n.rollout.FitStates(ctx, s); err != nil {
+		return err
+	}
 	free, err := n.reserve(ctx, name)
 	if err != nil {
 		return err
@@ -106,7 +110,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		topo = topology.WithBroadcasts(topo, multisite.BroadcastStreams(config.Merge(n.cfg.Conf, submitted), n.cfg.Conf, topo))
 		stem += "-" + n.cfg.Site.Name // The id must be unique across sites.
 	}
-	sub := submission{id: n.newID(stem), name: name, replaces: r.Replaces}
+	sub := submission{id: n.newID(stem), name: name, arrival: intake{n}.arrivalOf(ctx, r)}
 	if sub.owner, sub.principal, err = (owners{n}).submitter(ctx, name); err != nil {
 		return nil, n.guard.Record(ctx, name, err)
 	}
@@ -126,10 +130,11 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 	if err != nil {
 		return nil, err
 	}
-	t, err := n.newTopology(ctx, sub, n.cfg.Site.Name, c, status)
+	s, err := n.newTopology(ctx, sub, n.cfg.Site.Name, c, status)
 	if err != nil {
 		return nil, err
 	}
+	t := s.State
 	if err := sitecoord.CheckShipping(t, options.Creds); err != nil {
 		return nil, err
 	}
@@ -138,7 +143,7 @@ func (n *Nimbus) prepare(ctx context.Context, r rollout.Submit) (*model.Submissi
 		warnings, _ := c.Conf[config.GustStateWarnings].([]any)
 		c.Conf[config.GustStateWarnings] = append(warnings, text)
 	}
-	s := &model.Submission{ID: sub.id, State: t, HomeUser: t.AuthenticatedOwner()}
+	s.HomeUser = t.AuthenticatedOwner()
 	if options.Creds != nil {
 		s.Creds = &storm.Credentials{Creds: maps.Clone(options.Creds.Creds), TopoOwner: options.Creds.TopoOwner}
 	}
@@ -151,6 +156,7 @@ func newCode(nimbus, defaults, submitted config.Conf, topo *storm.StormTopology,
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
+	delete(saved, config.GustKafkaPositionPrompt)
 	multisite.NoteSubmitted(saved, submitted)
 	multisite.SetKafkaSettings(saved, nimbus, submitted, kafkaspout.In(topo))
 	if err := replication.CompleteConf(nimbus, saved, topo); err != nil {
@@ -187,19 +193,21 @@ func (i intake) validated(ctx context.Context, r rollout.Submit) (config.Conf, *
 }
 
 // newTopology builds a new topology and checks it against the existing keyed states. home is the site to which it was submitted.
-func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *model.Code, status storm.TopologyStatus) (t *model.Topology, err error) {
+func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *model.Code, status storm.TopologyStatus) (*model.Submission, error) {
 	if err := n.multisite.CheckOwner(home, sub.owner); err != nil {
 		return nil, err
 	}
 	// Only the home knows whether this is an update, and which states the other sites have. A site part keeps the home's decisions.
 	if home == n.cfg.Site.Name {
 		delete(c.Conf, config.GustKafkaPositionContinued)
-		markBacklog(c.Conf, sub.replaces)
+		markBacklog(c.Conf, sub.arrival.Replaces)
 	}
-	if err := n.replication.CheckTaskCounts(ctx, c, sub.replaces); err != nil {
+	sub.arrival.CannotEmpty = multisite.Wanted(c.Conf) && (sub.arrival.Kind != update.Submitted || home != n.cfg.Site.Name)
+	fit, err := n.replication.CheckStates(ctx, c, sub.arrival)
+	if err != nil {
 		return nil, err
 	}
-	t = &model.Topology{ID: sub.id}
+	t := &model.Topology{ID: sub.id}
 	t.Base = &storm.StormBase{
 		Name: sub.name, Status: status, NumWorkers: int32(c.Conf.Int(config.TopologyWorkers, 0)),
 		ComponentExecutors: topology.ComponentExecutors(c.System), Owner: &sub.owner, Principal: &sub.principal,
@@ -223,7 +231,7 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 	if err := n.multisite.CheckReleases(ctx, t); err != nil {
 		return nil, err
 	}
-	return t, n.replication.CheckOtherSites(ctx, t)
+	return &model.Submission{ID: sub.id, State: t, Fit: fit}, n.replication.CheckOtherSites(ctx, t)
 }
 
 // markBacklog tells the workers whether their event-time windows begin with a backlog that is out of order. The spouts pause during an

@@ -21,12 +21,14 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/security/workerauth"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -84,7 +86,7 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 	shipped = multisite.Shipped(shipped, nil)
 	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, "")}
 	sub.placement = part.Plan.Placement
-	sub.replaces = part.Conversion != nil
+	sub.arrival = s.arrivalOf(d, part)
 	if user := n.peers.Peers()[d.Peer].User; user != "" {
 		sub.owner, sub.principal = user, user
 		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {
@@ -133,14 +135,25 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 	if part.Active {
 		status = storm.TopologyStatus_ACTIVE
 	}
-	t, err := n.newTopology(ctx, sub, d.Peer, c, status)
+	admitted, err := n.newTopology(ctx, sub, d.Peer, c, status)
 	if err != nil {
 		return nil, err
 	}
+	t := admitted.State
 	if t.MultiSite == nil || user.Spouts[topology.BorderID] == nil || !reflect.DeepEqual(t.MultiSite.Plan, part.Plan) || !sub.placement.Has(t.MultiSite.Here) {
 		return nil, apierr.Invalid("Tasks and streams of topology %s come out differently in site %s; compare the sites' versions of gust", sub.name, n.cfg.Site.Name)
 	}
 	return t, n.replication.CheckHomeUser(ctx, t, part.User)
+}
+
+// arrivalOf describes a site part, whose code the home has admitted.
+func (s siteIntake) arrivalOf(d multisite.Delivery, part multisite.SitePart) replication.Arrival {
+	a := replication.Arrival{Kind: update.Submitted, Replaces: part.Conversion != nil, Admitted: true}
+	if len(part.Versions) > 0 {
+		a.Kind = update.Kind(part.Versions[len(part.Versions)-1].Kind)
+	}
+	a.Analyse = s.n.patience.Analyser(func() (string, error) { return d.Files[multisite.JarFile], nil })
+	return a
 }
 
 // checkIDs refuses a site part whose own id or those of its earlier versions could belong to another topology.

@@ -96,7 +96,7 @@ func TestStatesOfOtherTasksAreRefusedOrDropped(t *testing.T) {
 		if err := statestore.New(site.State).SetInventory(t.Context(), "gone", statestore.Inventory{Components: []statestore.StateComponent{test.line}}); err != nil {
 			t.Fatal(err)
 		}
-		if err := submit(config.Conf{}, 2); err == nil || !strings.Contains(err.Error(), test.want) {
+		if err := submit(config.Conf{config.GustStateFields: "auto"}, 2); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

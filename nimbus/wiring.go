@@ -125,11 +125,11 @@ func (n *Nimbus) connectParts() {
 	n.plugins.Deps = plugins.Deps{Events: n.events, Leader: n.election, Scheduling: n.scheduling, Log: n.log, Now: n.now, Summary: n.summaries.Cluster}
 	n.replication.Deps = replication.Deps{
 		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,
-		Drains: n.drain, Sites: sites, States: n.states, Log: n.log, Now: n.now,
+		Drains: n.drain, Sites: sites, States: n.states, Statistics: n.statistics, Log: n.log, Now: n.now,
 	}
 	n.stateCalls.Deps = states.Deps{
 		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: owners{n}.submitter,
-		Cluster: n.cluster, Sites: sites, Gateway: n.multisite, PartOwner: owners{n}.defaultOwner,
+		Cluster: n.cluster, Sites: sites, Gateway: n.multisite, PartOwner: owners{n}.defaultOwner, Halts: n.statistics, ClusterFor: n.clusterFor,
 		Refuse: func(ctx context.Context, operation string, scope relay.Scope, why error) error {
 			return n.guard.RecordStates(ctx, operation, scope, why)
 		},

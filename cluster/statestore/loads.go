@@ -32,6 +32,8 @@ type Load struct {
 	Remove []stateapi.Name `json:"remove,omitempty"`
 	// Routings has the SetRecord.Routing of the states, by their component.
 	Routings map[string]string `json:"routings,omitempty"`
+	// Bases is the same for SetRecord.Basis.
+	Bases map[string]string `json:"bases,omitempty"`
 	// UsedSince is the SetRecord.UsedSince of the states. It is 0 for an import.
 	UsedSince int64 `json:"usedSince,omitempty"`
 	// Gaps has the SetRecord.Gaps of the states, by their component.

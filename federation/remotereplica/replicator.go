@@ -321,10 +321,10 @@ func (c *Replicator) replicateUnopened(ctx context.Context) (needed bool) {
 	return true
 }
 
-// Emptying implements shard.GapReporter, by asking the replication within the site.
-func (c *Replicator) Emptying(ctx context.Context, def stateapi.Definition) error {
+// ReportGap implements shard.GapReporter, by asking the replication within the site.
+func (c *Replicator) ReportGap(ctx context.Context, def stateapi.Definition, gap replica.InputGap) error {
 	if reporter, ok := c.Copies.(shard.GapReporter); ok {
-		return reporter.Emptying(ctx, def)
+		return reporter.ReportGap(ctx, def, gap)
 	}
 	return nil
 }

@@ -40,9 +40,8 @@ func Feeds(conf config.Conf, user *storm.StormTopology) (feeds []Feed) {
 		if !readsKafka(user.Spouts[id]) {
 			continue
 		}
-		bolts := slices.DeleteFunc(downstream(user, id), func(bolt string) bool { return !keepsState(conf, user, bolt) })
-		on := confOf(user.Spouts[id].Common).Bool(config.GustKafkaPosition, conf.Bool(config.GustKafkaPosition, true))
-		feeds = append(feeds, Feed{Spout: id, Bolts: bolts, Off: !on})
+		bolts := slices.DeleteFunc(Downstream(user, id), func(bolt string) bool { return !keepsState(conf, user, bolt) })
+		feeds = append(feeds, Feed{Spout: id, Bolts: bolts, Off: isOff(conf, user.Spouts[id])})
 	}
 	return feeds
 }
@@ -52,12 +51,8 @@ func FeedsState(conf config.Conf, user *storm.StormTopology) bool {
 	return slices.ContainsFunc(Feeds(conf, user), func(f Feed) bool { return len(f.Bolts) > 0 && !f.Off })
 }
 
-// GroupOf returns the group.id that Storm's spout has published in its own conf, or "". spout may be nil.
-func GroupOf(spout *storm.SpoutSpec) string {
-	if spout == nil {
-		return ""
-	}
-	return confOf(spout.Common).String("config.groupid", "")
+func isOff(conf config.Conf, spout *storm.SpoutSpec) bool {
+	return !confOf(spout.Common).Bool(config.GustKafkaPosition, conf.Bool(config.GustKafkaPosition, true))
 }
 
 // confOf returns a component's own conf. A submit has refused one that cannot be read.
@@ -78,8 +73,8 @@ func readsKafka(spout *storm.SpoutSpec) bool {
 	return bytes.Contains(object, []byte("kafka.spout.KafkaSpoutConfig")) || bytes.Contains(object, []byte("storm.kafka.SpoutConfig"))
 }
 
-// downstream returns the sorted bolts that the tuples of a spout can reach.
-func downstream(user *storm.StormTopology, spout string) []string {
+// Downstream returns the sorted bolts that the tuples of a spout can reach.
+func Downstream(user *storm.StormTopology, spout string) []string {
 	subscribers := map[string][]string{}
 	for id, bolt := range user.Bolts {
 		if bolt == nil || bolt.Common == nil {

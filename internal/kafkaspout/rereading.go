@@ -23,7 +23,7 @@ func IsEarliest(spout *storm.SpoutSpec) bool {
 // Rereads reports whether a bolt gets all its input again, because each spout that reaches it reads Kafka from the beginning.
 func Rereads(conf config.Conf, user *storm.StormTopology, bolt string) (found bool) {
 	for id, spout := range user.Spouts {
-		if strings.HasPrefix(id, "$") || !slices.Contains(downstream(user, id), bolt) {
+		if strings.HasPrefix(id, "$") || !slices.Contains(Downstream(user, id), bolt) {
 			continue
 		}
 		if !IsEarliest(spout) || ContinuationIn(conf, id).Stored {
@@ -49,5 +49,5 @@ func BeginAgain(conf config.Conf, spout string) {
 // RereadWarning says what repeats when an update lets a spout begin again.
 func RereadWarning(user *storm.StormTopology, spout string) string {
 	return fmt.Sprintf("the spout %.200q has the strategy EARLIEST and no longer feeds stored state, so it reads its topics from the beginning. "+
-		"The bolts %.400s get all records again, and repeat what they write to other systems", spout, fmt.Sprintf("%q", downstream(user, spout)))
+		"The bolts %.400s get all records again, and repeat what they write to other systems", spout, fmt.Sprintf("%q", Downstream(user, spout)))
 }

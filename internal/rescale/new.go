@@ -56,6 +56,7 @@ func (r *run) place(changes []*change, placer *relay.Placer) error {
 // stage writes all new states of a change.
 func (r *run) stage(ctx context.Context, c *change) error {
 	r.load.SetRouting(c.def.Component, c.routing)
+	r.load.SetBasis(c.def.Component, c.basis)
 	for first := 0; first < int(c.To); first += waveTasks {
 		count := min(int(c.To)-first, waveTasks)
 		s := &newStates{first: first, batches: make([]chan []byte, count), prepared: make([]stateapi.Batch, count)}

@@ -15,18 +15,17 @@ import (
 // maxOrdered is the number of a key's values whose order is checked.
 const maxOrdered = 8
 
-// checkOrder handles keys whose values may have another order than the grouping's. It refuses a changed grouping, and only notes the
-// doubt for a changed number of tasks, which released versions have allowed.
+// checkOrder refuses keys whose values may have another order than the grouping's.
 func (r *run) checkOrder(c *change, keys sample, p *placer) error {
 	if r.TrustKeys || keys.confirmOrder(p) {
 		return nil
 	}
-	doubt := fmt.Sprintf("its %d tasks cannot show in which order a key has its values", c.From)
+	fields := "the grouped fields"
 	if layout := p.format.layout; layout != nil {
-		return fmt.Errorf("%s; if each key is the list of %s, in this order, add --trust-keys", doubt, strings.Join(layout.fields, ", "))
+		fields = strings.Join(layout.fields, ", ")
 	}
-	c.Doubt = doubt + "; if that is not the order of the grouped fields, entries move to the wrong tasks"
-	return nil
+	return fmt.Errorf("its %d tasks cannot show in which order a key has its values; if each key is the list of %s, in this order, add --trust-keys",
+		c.From, fields)
 }
 
 // confirmOrder reports false if the keys would be on the same tasks with two of their values swapped, but would then move to others.

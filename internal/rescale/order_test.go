@@ -26,7 +26,7 @@ func TestAnOrderThatTheTasksDoNotShowIsNotTakenSilently(t *testing.T) {
 		{from: 2, to: 2, next: "shop", trusted: true},
 		{from: 2, to: 2, next: "item shop"},
 		{from: 4, to: 4, next: "shop"},
-		{from: 2, to: 4, want: "doubted"},
+		{from: 2, to: 4, want: "refused"},
 		{from: 2, to: 4, trusted: true},
 		{from: 2, to: 1},
 		{from: 4, to: 8},
@@ -47,9 +47,6 @@ func TestAnOrderThatTheTasksDoNotShowIsNotTakenSilently(t *testing.T) {
 		got := ""
 		if err := r.checkOrder(planned, keys, newPlacer(formats[0], "json", c.from, c.to)); err != nil {
 			got = "refused"
-		}
-		if planned.Doubt != "" {
-			got += "doubted"
 		}
 		if got != c.want {
 			t.Errorf("%+v: the change is %q", c, got)

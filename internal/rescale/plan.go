@@ -26,6 +26,7 @@ type change struct {
 	// routing is that of the new states. regroup is nil unless it sends their keys to other tasks.
 	routing string
 	regroup *routing.Change
+	basis   string
 	// removes is set for a Removal, and edited if that has found anything.
 	removes, edited bool
 	// old has the index in the cut of each old task's state, or absent.
@@ -80,6 +81,7 @@ func (r *run) newChange(component string, to int32) (*change, error) {
 		to = def.Tasks
 	}
 	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def, routing: states[first].Routing, removes: r.Removal != nil}
+	c.basis = states[first].Basis
 	if to < 1 || max(to, def.Tasks) > MaxTasks {
 		return nil, c.refuse(fmt.Errorf("the number of tasks must be from 1 to %d", MaxTasks))
 	}

@@ -65,8 +65,6 @@ type Component struct {
 	Removed uint64 `json:"removed,omitempty"`
 	// Keys is the format of a bolt's keys.
 	Keys string `json:"keys,omitempty"`
-	// Doubt says what could not be checked about the keys, if anything.
-	Doubt string `json:"doubt,omitempty"`
 }
 
 // run is one rescale.
@@ -92,8 +90,14 @@ func attempt(ctx context.Context, c relay.Caller, o Options) (Result, error) {
 		return result, err
 	}
 	options := relay.LoadOptions{Force: true}
+	if o.Target != nil {
+		options.Components = slices.Clone(o.Target.Replaces)
+	}
 	for _, c := range changes {
-		options.Components = append(options.Components, c.Component.Component, c.def.Component)
+		options.Components = append(options.Components, c.def.Component)
+		if o.Target == nil || !o.Target.Copies {
+			options.Components = append(options.Components, c.Component.Component)
+		}
 		r.total += c.estimate * uint64(waves(c.To))
 	}
 	if r.load, err = relay.BeginLoad(ctx, c, old.scope, options); err != nil {

@@ -25,6 +25,9 @@ type Target struct {
 	Tasks map[string]int32
 	// Renamed has the new name of each component that has one. No name is both old and new.
 	Renamed map[string]string
+	// Copies leaves the renamed states in place too. Replaces names the states that are removed in the same step.
+	Copies   bool
+	Replaces []string
 	// Routings has the inputs of its bolts. Unmoved names those whose entries stay on their tasks when their grouping changes.
 	Routings map[string]routing.Inputs
 	Unmoved  []string
@@ -82,28 +85,23 @@ func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 }
 
 // Check returns why the states of a topology's bolts could not be fitted to o.Target, as far as a sample of their keys and the free
-// memory show. It also returns what the keys leave in doubt. The topology may be running.
-func Check(ctx context.Context, c relay.Caller, o Options) (doubts []string, _ error) {
+// memory show. The topology may be running.
+func Check(ctx context.Context, c relay.Caller, o Options) error {
 	cut, err := relay.OpenCut(ctx, c, o.Scope)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	cut.Close(ctx)
 	r := &run{Options: o, old: &oldStates{caller: c, scope: cut.Scope, states: cut.States, late: make([]map[string][]byte, len(cut.States)), inUse: true}}
 	changes, err := r.planTarget(ctx)
 	if err != nil {
-		return nil, err
-	}
-	for _, change := range changes {
-		if change.Doubt != "" {
-			doubts = append(doubts, "keyed state of "+change.Component.Component+": "+change.Doubt)
-		}
+		return err
 	}
 	listing, err := relay.List().Ask(ctx, c, o.Scope, "", struct{}{})
 	if err != nil || len(listing.Free) == 0 {
-		return doubts, err
+		return err
 	}
-	return doubts, r.place(changes, relay.NewPlacer(slices.Sorted(maps.Keys(listing.Free)), listing.Free))
+	return r.place(changes, relay.NewPlacer(slices.Sorted(maps.Keys(listing.Free)), listing.Free))
 }
 
 // planTarget plans a change for each state of a bolt that does not fit the target.

@@ -27,7 +27,27 @@ type FieldNotice struct {
 	Restored, Large bool
 }
 
+// Halt is a reason for which tasks of a component wait, because they would skip or repeat much of their input.
+type Halt struct {
+	Component, Text string
+	// Flag is the name of the flag that lets them go on.
+	Flag string
+}
+
+func (l check) halts(t *Topology) {
+	for _, h := range t.Halts {
+		why, advice, _ := strings.Cut(h.Text, ". ")
+		l.add(t, monitor.Problem{
+			Kind: monitor.ProblemStateHalted, Severity: monitor.Critical, Component: h.Component, Key: h.Flag,
+			What:   fmt.Sprintf("%q has stopped, so that keyed state does not go wrong", h.Component),
+			Why:    rootcause.Abridged(why, monitor.LongestWhy),
+			Advice: rootcause.Abridged(advice, monitor.LongestWhy) + " To go on, run: gust state accept " + t.word(),
+		})
+	}
+}
+
 func (l check) fieldNotices(t *Topology) {
+	l.halts(t)
 	loops := slices.ContainsFunc(t.Workers, func(w Worker) bool { return len(w.Restarts) >= monitor.CrashLoop })
 	for _, n := range t.FieldNotices {
 		p := monitor.Problem{Component: n.Component, Since: n.Time.UnixMilli()}

@@ -172,6 +172,7 @@ type Topology struct {
 
 	Placement    Placement
 	FieldNotices []FieldNotice
+	Halts        []Halt
 	// FastPathNotices begin with the newest.
 	FastPathNotices []FastPathNotice
 	// CommitBound has, by bolt, the share of the time in which a good part of all pending tuples waits for a commit of its fields.
@@ -278,6 +279,8 @@ type State struct {
 	Bare, Short, Wanted int
 	// Unconfirmed have no record yet, because Nimbus is waiting for supervisors that may hold their states.
 	Unconfirmed int
+	// Halted is true if they go on waiting until an operator accepts an empty state.
+	Halted bool
 	// Conflicting have data on the Holders that their records do not account for. Unrecorded of them have no record, and so cannot start.
 	Conflicting, Unrecorded int
 	Holders                 []string

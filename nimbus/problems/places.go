@@ -425,6 +425,12 @@ func (l check) recovery(t *Topology, s State) {
 			p.Advice = "bring the supervisors with the newest changes back; if none will return, lose these changes and continue from the older data with: " +
 				"gust state resolve " + t.word() + " --keep stale"
 		}
+	case s.Halted:
+		p.Kind = monitor.ProblemStateHalted
+		p.Severity = monitor.Critical
+		p.What = fmt.Sprintf("%s of %q would start with empty keyed state", count(s.Unconfirmed, "task"), s.Component)
+		p.Why = "the cluster state has lost its record, and a supervisor that may have its data has not returned"
+		p.Advice = "start the supervisors that are down; if none will return, start empty with: gust state accept " + t.word()
 	case s.Unconfirmed > 0:
 		p.Severity = monitor.Warning
 		p.What = fmt.Sprintf("the keyed state of %s of %q is being looked for", count(s.Unconfirmed, "task"), s.Component)

@@ -291,11 +291,11 @@ func (p *Peers) Ready(ctx context.Context, def stateapi.Definition) (stateapi.De
 	}
 }
 
-// Emptying tells Nimbus that a task is about to delete stored content which it cannot restore; see shard.GapReporter.
-func (p *Peers) Emptying(ctx context.Context, def stateapi.Definition) error {
+// ReportGap tells Nimbus of a gap that a task is about to cause; see shard.GapReporter.
+func (p *Peers) ReportGap(ctx context.Context, def stateapi.Definition, gap replica.InputGap) error {
 	w, err := p.readRecord(ctx, def.Name)
 	if err == nil {
-		err = p.Control.Report(ctx, w.GapReport(p.Self, replica.GapEmptied, 0))
+		err = p.Control.Report(ctx, w.GapReport(p.Self, gap.Cause, gap.From))
 	}
 	if err != nil {
 		return fmt.Errorf("record the state's gap: %w: %w", err, stateapi.ErrNotReady)

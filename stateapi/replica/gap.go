@@ -35,6 +35,8 @@ const (
 	GapImported  GapCause = "imported"  // an import replaced the state
 	GapStandby   GapCause = "standby"   // the state continued from a lagging replica in another site
 	GapUnused    GapCause = "unused"    // a version of the topology ran without the state
+	GapUnopened  GapCause = "unopened"  // the bolt ran without opening the state
+	GapAbandoned GapCause = "abandoned" // the task went on without storing its fields
 	GapElsewhere GapCause = "elsewhere" // the task ran in another site, and has not brought its state back
 	GapSeveral   GapCause = "several"   // gaps with different causes were joined
 )
@@ -52,6 +54,8 @@ func (c GapCause) String() string {
 		GapImported:  "an import replaced it",
 		GapStandby:   "it was continued from a standby site's lagging replica",
 		GapUnused:    "a version of the topology ran without it",
+		GapUnopened:  "its bolt ran without opening it",
+		GapAbandoned: "auto could no longer store the fields of its bolt",
 		GapElsewhere: "its task ran in another site",
 		GapSeveral:   "there were several causes",
 	}

@@ -28,6 +28,8 @@ type SetRecord struct {
 	// Routing describes how the bolt's input was grouped when the state was last used, so that Nimbus can notice that a new grouping would
 	// send keys to other tasks. Only Nimbus reads it.
 	Routing string `json:"routing,omitempty"`
+	// Basis describes what else the state was built from, so that Nimbus can refuse a version that it does not fit. Only Nimbus reads it.
+	Basis string `json:"basis,omitempty"`
 	// Regional is set if the state was last used by a regional component, and so has only the tuples of this site.
 	Regional bool `json:"regional,omitempty"`
 	// UsedSince is the time, in seconds, in the id of the first topology version that has run with this data. It is 0 until a version has
@@ -59,7 +61,7 @@ type SetRecord struct {
 // Same reports whether two records of one task are equivalent, so that a decision has changed nothing. It need not compare the lists of
 // hosts, because a change of hosts raises the epoch or sets Opened.
 func (w SetRecord) Same(o SetRecord) bool {
-	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Copies == o.Copies && w.Data == o.Data &&
+	return w.Def == o.Def && w.Bolt == o.Bolt && w.Routing == o.Routing && w.Basis == o.Basis && w.Copies == o.Copies && w.Data == o.Data &&
 		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && w.Orphaned == o.Orphaned && w.Regional == o.Regional &&
 		w.UsedSince == o.UsedSince && w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
 		slices.Equal(w.Starts, o.Starts) && slices.EqualFunc(w.Discarded, o.Discarded, History.equal) &&

@@ -8,11 +8,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/format/statettl"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
 
@@ -124,7 +126,9 @@ func (c *client) dispatch(f *wire.Frame, fields *wire.Fields) error {
 	case wire.SetTTL, wire.Advance:
 		return c.expiry(f.Type, fields, session)
 	case wire.Emptying:
-		return c.emptying(fields, session)
+		return c.reportGap(fields, session, replica.InputGap{Cause: replica.GapEmptied})
+	case wire.Abandoning:
+		return c.reportGap(fields, session, replica.InputGap{Cause: replica.GapAbandoned, From: time.Now().UnixMilli()})
 	case wire.Drop:
 		if err := fields.End(); err != nil {
 			return err
@@ -263,17 +267,17 @@ func (c *client) iterate(fields *wire.Fields, session uint64) error {
 	return nil
 }
 
-// emptyingStore is a Store that can record a gap in a state.
-type emptyingStore interface {
-	Emptying(ctx context.Context, session uint64) error
+// gapStore is a Store that can record a gap in a state.
+type gapStore interface {
+	ReportGap(ctx context.Context, session uint64, gap replica.InputGap) error
 }
 
-func (c *client) emptying(fields *wire.Fields, session uint64) error {
+func (c *client) reportGap(fields *wire.Fields, session uint64, gap replica.InputGap) error {
 	if err := fields.End(); err != nil {
 		return err
 	}
-	if store, ok := c.server.store.(emptyingStore); ok {
-		return store.Emptying(c.ctx, session)
+	if store, ok := c.server.store.(gapStore); ok {
+		return store.ReportGap(c.ctx, session, gap)
 	}
 	return nil
 }

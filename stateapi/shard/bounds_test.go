@@ -8,16 +8,16 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"strings"
 	"testing"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
 // A damaged state keeps the journal, which has its latest commits. They return once its image file is repaired.
-func TestADamagedStateSaysThatTheDiskFills(t *testing.T) {
+func TestADamagedStateDoesNotHoldTheJournal(t *testing.T) {
 	t.Parallel()
 	c := folders(t)
 	r := start(t, c)
@@ -47,16 +47,28 @@ func TestADamagedStateSaysThatTheDiskFills(t *testing.T) {
 	restart()
 	defer func() { r.end(t) }()
 	_, err = r.Open(t.Context(), definition("bolt"), 0)
-	for _, fault := range []error{err, r.Namespaces()[0].Damage} {
-		if !errors.Is(fault, stateapi.ErrCorrupt) || !strings.Contains(fault.Error(), "fills its disk") {
-			t.Errorf("the damage is reported as: %v", fault)
+	if !errors.Is(err, stateapi.ErrCorrupt) {
+		t.Errorf("the damage is reported as: %v", err)
+	}
+	for range 2 { // The second snapshot finds the commits set aside already.
+		other := r.session(t, "other")
+		if _, err := r.Write(t.Context(), other.Session, filling(100, 3)); err != nil {
+			t.Fatal(err)
 		}
+		end := r.journal.End()
+		testbed.Must(t, r.Snapshot(t.Context()))
+		m, _, err := r.readManifest(func(*saved) {})
+		if err != nil || m.Position < end {
+			t.Fatalf("the snapshot needs the journal from %d, and not from %d: %v", m.Position, end, err)
+		}
+		restart()
 	}
-	if err := errors.Join(r.Snapshot(t.Context()), os.WriteFile(path, intact, 0o600)); err != nil {
-		t.Fatal(err)
+	testbed.Must(t, os.WriteFile(path, intact, 0o600))
+	for range 2 { // The second start follows a snapshot of the repaired state.
+		restart()
+		r.has(t, r.session(t, "bolt").Session, 100, 2)
+		testbed.Must(t, r.Snapshot(t.Context()))
 	}
-	restart()
-	r.has(t, r.session(t, "bolt").Session, 100, 2)
 }
 
 func TestSurplusImageFilesAreReplaced(t *testing.T) {

@@ -83,6 +83,7 @@ type saved struct {
 	Mark    []byte   `json:",omitempty"` // the replication mark; see Store.SetMark
 	Changes []Change `json:",omitempty"` // the changes since Mark
 	Images  []image  `json:",omitempty"` // the images in the newest snapshot
+	Aside   aside    `json:",omitzero"`  // the records that were taken out of the journal while it was damaged
 	Damaged string   `json:",omitempty"` // describes the data that was lost, if any
 }
 
@@ -373,18 +374,12 @@ func (n *namespace) lockApplied(ctx context.Context) error {
 
 // faultError returns the fault, prefixed with the namespace's name. The caller holds mu.
 func (n *namespace) faultError() error {
-	return fmt.Errorf("%s: %w", describe(n.saved.Def.Name), n.explainedFault())
+	return fmt.Errorf("%s: %w", describe(n.saved.Def.Name), n.fault)
 }
 
-// explainedFault returns the fault, with a warning if it is lasting damage that keeps the journal from being truncated. The journal has the
-// only copy of the namespace's commits since its last snapshot, so snapshots carry it over at its old position. That does not apply once
-// saved.Damaged is set. The caller holds mu.
-func (n *namespace) explainedFault() error {
-	isLasting := errors.Is(n.fault, stateapi.ErrCorrupt) && !n.needsRebuild && !n.gone
-	if !isLasting || n.saved.Damaged != "" {
-		return n.fault
-	}
-	return fmt.Errorf("%w; this machine's journal grows and fills its disk until the state is restored or removed", n.fault)
+// hasLastingDamage reports whether only an operator or a replica can make the namespace usable again. The caller holds mu.
+func (n *namespace) hasLastingDamage() bool {
+	return errors.Is(n.fault, stateapi.ErrCorrupt) && !n.needsRebuild
 }
 
 // String returns the namespace's name for messages. The caller must not hold mu.
@@ -410,7 +405,7 @@ func (n *namespace) info() Info {
 	s := n.saved
 	i := Info{
 		Definition: s.Def, NamespaceID: s.ID, Session: s.Session, Commit: s.Commit, Prepared: s.Prepared, TxID: s.TxID,
-		Opened: s.Used, Damage: n.explainedFault(), Expired: n.expired.Load(), Loading: n.load != nil,
+		Opened: s.Used, Damage: n.fault, Expired: n.expired.Load(), Loading: n.load != nil,
 	}
 	if n.table != nil {
 		i.Applied = n.table.Applied()

@@ -11,6 +11,7 @@ import (
 	"math/bits"
 
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/segment"
 	"github.com/gust-stream/gust/stateapi/table"
 )
@@ -38,12 +39,12 @@ type Replicator interface {
 
 // GapReporter is a Replicator that can record that a state lacks input.
 type GapReporter interface {
-	// Emptying is called before a client deletes stored content that it cannot restore. It returns once the gap will be recorded.
-	Emptying(ctx context.Context, def stateapi.Definition) error
+	// ReportGap is called before a client causes a gap. It returns once the gap will be recorded.
+	ReportGap(ctx context.Context, def stateapi.Definition, gap replica.InputGap) error
 }
 
-// Emptying records that the client of a session is about to delete stored content which it cannot restore.
-func (s *Store) Emptying(ctx context.Context, session uint64) error {
+// ReportGap records a gap that the client of a session is about to cause.
+func (s *Store) ReportGap(ctx context.Context, session uint64, gap replica.InputGap) error {
 	s.mu.Lock()
 	n := s.sessions[session]
 	s.mu.Unlock()
@@ -54,7 +55,7 @@ func (s *Store) Emptying(ctx context.Context, session uint64) error {
 	def := n.saved.Def
 	n.mu.Unlock()
 	if reporter, ok := s.replicator.(GapReporter); ok {
-		return reporter.Emptying(ctx, def)
+		return reporter.ReportGap(ctx, def, gap)
 	}
 	return nil
 }

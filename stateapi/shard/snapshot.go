@@ -85,6 +85,7 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 			s.retained.Delete(old[0].File) // The manifest now decides whether a staged state's file is needed.
 		}
 		e.n.saved.Position, e.n.saved.Images = e.position, e.images
+		e.n.saved.Aside = aside{}
 		e.n.adopted = nil
 		e.n.mu.Unlock()
 	}
@@ -158,8 +159,8 @@ func (t *snapshot) choose(all []*namespace) {
 
 // add puts a namespace into the manifest.
 func (t *snapshot) add(one *saved) error {
-	t.position = min(t.position, one.Position)
-	for _, i := range one.Images {
+	t.position = min(t.position, one.journaledFrom())
+	for _, i := range one.stored() {
 		t.used[i.File] = true
 	}
 	return t.list.add(one)
@@ -174,6 +175,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 	}
 	one, gone, fault := n.saved, n.gone, n.fault
 	unsaved := n.unsaved()
+	isLasting := n.hasLastingDamage()
 	one.Changes = slices.Clone(n.saved.Changes)
 	before, changed := one.Position, uint64(0)
 	one.Position = t.store.journal.End() // with mu held, the namespace cannot begin to journal a record
@@ -194,7 +196,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 	case one.Damaged != "": // keep the remaining images as they are
 		return t.add(&one)
 	case fault != nil:
-		return t.carryOver(&one, before, unsaved)
+		return t.carryOver(&one, before, unsaved, isLasting)
 	case changed > before, len(one.Images) == 0, // an adopted namespace has keys that were never journaled
 		slices.ContainsFunc(one.Images, func(i image) bool { return t.staleFiles[i.File] }):
 		images, err := t.images(ctx, n, &one, before)
@@ -202,12 +204,13 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		case errors.Is(err, errGone):
 			return nil
 		case errors.Is(err, errDamaged):
-			return t.carryOver(&one, before, unsaved)
+			return t.carryOver(&one, before, unsaved, false)
 		case err != nil:
 			return err
 		}
 		one.Images = images
 	}
+	one.Aside = aside{}
 	t.done = append(t.done, entry{n, one.Position, one.Images})
 	return t.add(&one)
 }
@@ -217,23 +220,29 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 func (n *namespace) savesBehind() bool { return n.unsaved() && n.starved() && n.table != nil }
 
 // carryOver adds the previous snapshot's entry for a namespace that cannot be read now. The entry keeps its old
-// position, so the journal after that position is kept too. It leaves out an unsaved namespace, of which the
-// journal has only the latest changes.
-func (t *snapshot) carryOver(one *saved, before uint64, unsaved bool) error {
+// position, so the journal after that position is kept too, unless the damage is lasting. It leaves out an unsaved
+// namespace, of which the journal has only the latest changes.
+func (t *snapshot) carryOver(one *saved, before uint64, unsaved, isLasting bool) (err error) {
 	if t.last == nil {
 		t.last = map[uint64]*saved{}
 		if _, _, err := t.store.readManifest(func(one *saved) { t.last[one.ID] = one }); err != nil {
 			return err
 		}
 	}
-	if last := t.last[one.ID]; last != nil {
-		return t.add(last)
-	}
-	if unsaved {
+	last := t.last[one.ID]
+	if last == nil && unsaved {
 		t.position = min(t.position, before) // A later snapshot may still need the journal from here; see savesBehind.
 		return nil
 	}
-	return t.add(&saved{ID: one.ID, Position: before, Def: one.Def, Used: one.Used})
+	if last == nil {
+		last = &saved{ID: one.ID, Position: before, Def: one.Def, Used: one.Used}
+	}
+	if isLasting {
+		if last, err = t.setAside(*last, one.Position); err != nil {
+			return err
+		}
+	}
+	return t.add(last)
 }
 
 var (

@@ -136,7 +136,7 @@ func (s *Store) start(ctx context.Context) error {
 	states, used := map[uint64]*saved{}, map[uint64]bool{}
 	m, whole, err := s.readManifest(func(one *saved) {
 		states[one.ID] = one
-		for _, i := range one.Images {
+		for _, i := range one.stored() {
 			used[i.File] = true
 			work.Expect(i.Length)
 		}
@@ -244,7 +244,7 @@ func (s *Store) replay(
 	ctx context.Context, from uint64, states map[uint64]*saved, inMemory map[uint64]*table.Table, tails map[uint64]*journalTail, only uint64,
 ) (map[uint64][]committed, error) {
 	pending, lost := map[uint64][]committed{}, map[uint64]string{}
-	for r, err := range s.journal.Read(from) {
+	for r, err := range s.records(ctx, from, states) {
 		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
 			s.damaged(states, damage, inMemory, lost)
 			continue

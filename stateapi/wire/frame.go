@@ -35,6 +35,9 @@ const (
 // Emptying says that the client is about to delete stored content which it cannot restore. Servers up to gust 0.6.0 refuse it.
 const Emptying Type = 13
 
+// Abandoning says that the client goes on without storing anything more. Servers up to gust 0.7.0 refuse it.
+const Abandoning Type = 14
+
 // The answers.
 const (
 	Answer Type = 128

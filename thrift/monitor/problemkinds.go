@@ -80,6 +80,7 @@ const (
 	ProblemStateRecovering = "state-recovering"
 	ProblemStateConflict   = "state-conflict"
 	ProblemStateGap        = "state-gap"
+	ProblemStateHalted     = "state-halted"
 	ProblemStateOrphaned   = "state-orphaned"
 	ProblemStateEphemeral  = "state-ephemeral"
 )

@@ -29,6 +29,8 @@ type Rollback struct {
 	To int `json:"to,omitempty"`
 	// Remove lists the operators of a dataflow that the earlier version lacks, and whose state may be deleted.
 	Remove []string `json:"remove,omitempty"`
+	// Accept has the names of the differences from the keyed state with which the rollback goes on.
+	Accept []string `json:"accept,omitempty"`
 	DryRun bool     `json:"dry_run,omitempty"`
 }
 

@@ -17,6 +17,8 @@ const (
 	Restored NoticeKind = "restored"
 	// Large says that fields approach the limit of a snapshot or of the heap.
 	Large NoticeKind = "large"
+	// Halted has the name of the flag for which a task waits, and then says why.
+	Halted NoticeKind = "halted"
 )
 
 // Notice is a remark about field state that is no error.
@@ -27,7 +29,7 @@ type Notice struct {
 
 // ParseNotice reports whether a reported error is a notice.
 func ParseNotice(reported string) (Notice, bool) {
-	for _, kind := range []NoticeKind{Inexact, Restored, Large} {
+	for _, kind := range []NoticeKind{Inexact, Restored, Large, Halted} {
 		if text, found := strings.CutPrefix(reported, "gust "+string(kind)+": "); found {
 			return Notice{Kind: kind, Text: strings.TrimSpace(text)}, true
 		}

@@ -107,7 +107,9 @@ func plan(catalog *Catalog, cut relay.CutInfo, o ExportOptions) (*Manifest, *out
 		Checkpointed: cut.Checkpointed, Parts: map[string]Part{},
 	}
 	for _, s := range cut.States {
-		m.States = append(m.States, State{Definition: s.Definition, Routing: s.Routing, Gaps: s.Gaps, Progress: s.Progress, Entries: s.Entries, Bytes: s.Bytes})
+		m.States = append(m.States, State{
+			Definition: s.Definition, Routing: s.Routing, Basis: s.Basis, Gaps: s.Gaps, Progress: s.Progress, Entries: s.Entries, Bytes: s.Bytes,
+		})
 	}
 	latest := ""
 	if n := len(catalog.Exports); n > 0 {

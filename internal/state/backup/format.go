@@ -70,8 +70,9 @@ type State struct {
 	Definition stateapi.Definition `json:"definition"`
 	// Site is set in an export of several sites, and is then set for all states.
 	Site string `json:"site,omitempty"`
-	// Routing is relay.CutState.Routing.
+	// Routing and Basis are those of relay.CutState.
 	Routing string `json:"routing,omitempty"`
+	Basis   string `json:"basis,omitempty"`
 	// Gaps is relay.CutState.Gaps.
 	Gaps []replica.InputGap `json:"gaps,omitempty"`
 	relay.Progress

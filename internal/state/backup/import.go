@@ -35,6 +35,7 @@ func stage(ctx context.Context, load *relay.Load, store Store, m *Manifest, coun
 		for i, ok := next(); ok; i, ok = next() {
 			s := &m.States[i]
 			load.SetRouting(s.Definition.Component, s.Routing)
+			load.SetBasis(s.Definition.Component, s.Basis)
 			load.AddGaps(s.Definition.Component, s.Gaps)
 			w := load.State(s.Definition, nodes[i])
 			err := r.each(ctx, s, func(record relay.Record) error {

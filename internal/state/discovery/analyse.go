@@ -44,6 +44,8 @@ type Input struct {
 	// Jars are the topology's JARs on this machine. Without them, Download stores each one's blob in a file.
 	Jars     []string
 	Download func(ctx context.Context, key, path string) error
+	// Settings has the settings of each bolt about which Component.Shaping is to tell.
+	Settings map[string][]string
 	// Downloaded, if not nil, is called with the paths of the JARs while they exist.
 	Downloaded func(paths []string)
 }
@@ -56,6 +58,7 @@ func Discover(ctx context.Context, in Input) Report {
 		settings, _ := fieldstate.Parse(in.Conf[config.GustStateFields]) // Nimbus has checked it.
 		for id, c := range components {
 			c.named = settings.Components[id]
+			c.settings = in.Settings[id]
 		}
 	}
 	var failure error
@@ -132,7 +135,7 @@ func runAnalysis(ctx context.Context, java string, args []string, components []*
 	defer cancel()
 	var questions, stderr bytes.Buffer
 	for _, c := range components {
-		fmt.Fprintf(&questions, "%s\t%s\n", strings.Join(c.classes, " "), strings.Join(c.named, " "))
+		fmt.Fprintf(&questions, "%s\t%s\t%s\n", strings.Join(c.classes, " "), strings.Join(c.named, " "), strings.Join(c.settings, " "))
 	}
 	cmd := exec.CommandContext(ctx, java, args...)
 	cmd.Stdin, cmd.Stderr, cmd.WaitDelay = &questions, &stderr, time.Minute

@@ -54,6 +54,16 @@ type Component struct {
 	Position []string `json:"position,omitempty"`
 	// Results has the fields with which a result may be lost, unless they are kept.
 	Results []string `json:"results,omitempty"`
+	// Shaping has those of the settings in question that shape the kept fields.
+	Shaping []string `json:"shaping,omitempty"`
+	// Lacking has the fields on which the named ones depend, and that are not named.
+	Lacking []string `json:"lacking,omitempty"`
+	// Replays is "a file" or "a fixed list" if a spout certainly reads that from its start after each restart.
+	Replays string `json:"replays,omitempty"`
+	// Holders has the fields in which a bolt may hold acked input, and is nil if that is not known. Defers names a library's method to which it
+	// gives input without waiting.
+	Holders []string `json:"holders,omitempty"`
+	Defers  string   `json:"defers,omitempty"`
 	// Input is "reads", "forwards" or "changes", by what a bolt does with the mutable values in its tuples.
 	Input string `json:"input,omitempty"`
 	// Refusal says why none of its fields can be kept.
@@ -62,18 +72,19 @@ type Component struct {
 	Error   string        `json:"error,omitempty"`
 	Trident *TridentState `json:"trident,omitempty"`
 
-	classes []string
-	named   []string
-	spout   bool
+	classes  []string
+	named    []string
+	settings []string
+	spout    bool
 }
 
 func (c *Component) skippedByAuto() bool {
 	return slices.ContainsFunc(c.Fields, func(f Field) bool { return f.How == refused })
 }
 
-// Unkept returns those of the Results that the configuration does not keep.
-func (c *Component) Unkept() []string {
-	return slices.DeleteFunc(slices.Clone(c.Results), func(path string) bool {
+// Unkept returns those of some fields that the configuration does not keep.
+func (c *Component) Unkept(paths []string) []string {
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
 		return slices.ContainsFunc(c.Fields, func(f Field) bool { return f.Path == path && f.Kept })
 	})
 }

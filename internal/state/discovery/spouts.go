@@ -5,22 +5,16 @@
 package discovery
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 )
 
-// SpoutWarnings analyses only the spouts of a topology. It says nothing of one that cannot be analysed, because the workers warn too.
-func SpoutWarnings(ctx context.Context, in Input) (warnings []string) {
-	spouts := javaComponents(in.Conf, in.Topology)
-	maps.DeleteFunc(spouts, func(_ string, c *Component) bool { return !c.spout || c.Trident != nil })
-	if len(spouts) == 0 || analyse(ctx, in, slices.Collect(maps.Values(spouts))) != nil {
-		return nil
-	}
-	for _, id := range slices.Sorted(maps.Keys(spouts)) {
-		if line := spouts[id].positionLine(id); line != "" {
+// SpoutWarnings says which spouts seem to begin again after a restart.
+func (r Report) SpoutWarnings() (warnings []string) {
+	for _, id := range slices.Sorted(maps.Keys(r.Components)) {
+		if line := r.Components[id].positionLine(id); line != "" {
 			warnings = append(warnings, line)
 		}
 	}

@@ -37,6 +37,8 @@ type CutState struct {
 	Bolt string `json:"bolt,omitempty"`
 	// Routing is the stored form of the bolt's routing.Inputs, if they are known.
 	Routing string `json:"routing,omitempty"`
+	// Basis is the stored form of what else the state was built from, if that is known.
+	Basis string `json:"basis,omitempty"`
 	// Gaps are the state's gaps, and an open gap with the cause replica.GapImported for the input that follows the cut.
 	Gaps []replica.InputGap `json:"gaps,omitempty"`
 

@@ -86,6 +86,8 @@ type CommitRequest struct {
 	States []Placed `json:"states"`
 	// Routings has the State.Routing of some components.
 	Routings map[string]string `json:"routings,omitempty"`
+	// Bases is the same for CutState.Basis.
+	Bases map[string]string `json:"bases,omitempty"`
 	// Gaps has the CutState.Gaps of the imported components.
 	Gaps map[string][]replica.InputGap `json:"gaps,omitempty"`
 }
@@ -173,6 +175,7 @@ type Load struct {
 	mu        sync.Mutex // guards the fields below
 	turn      int        // counts the states that were placed round robin
 	routings  map[string]string
+	bases     map[string]string
 	gaps      map[string][]replica.InputGap
 	staged    []Placed
 	committed bool
@@ -214,7 +217,7 @@ func (l *Load) Staged(def stateapi.Definition, node string) {
 func (l *Load) Commit(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, err := CommitLoad().Ask(ctx, l.caller, l.Scope, "", CommitRequest{ID: l.ID, States: l.staged, Routings: l.routings, Gaps: l.gaps})
+	_, err := CommitLoad().Ask(ctx, l.caller, l.Scope, "", CommitRequest{ID: l.ID, States: l.staged, Routings: l.routings, Bases: l.bases, Gaps: l.gaps})
 	if code := extension.CodeOf(err); err != nil && (code == "" || code == extension.Failed) {
 		return fmt.Errorf("either all states were loaded or none, and gust state ls shows which: %w", err)
 	}
@@ -278,4 +281,16 @@ func (l *Load) SetRouting(component, routing string) {
 		l.routings = map[string]string{}
 	}
 	l.routings[component] = routing
+}
+
+// SetBasis says what else the states of a component were built from, unless that is "".
+func (l *Load) SetBasis(component, basis string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.bases == nil {
+		l.bases = map[string]string{}
+	}
+	if basis != "" {
+		l.bases[component] = basis
+	}
 }

@@ -298,6 +298,7 @@ func (hm *Monitor) addCode(snapshot *problems.Topology, t *model.Topology) {
 // addReported adds what follows from the errors and the notices of a topology's components.
 func (k *tracked) addReported(t *model.Topology, snapshot *problems.Topology) {
 	snapshot.FieldNotices = k.notices
+	snapshot.Halts = k.halts
 	snapshot.FastPathNotices = k.fastPath
 	snapshot.Placement = placementOf(t, k.sources)
 	for i := range snapshot.Flow.Components {
@@ -359,6 +360,9 @@ func (hm *Monitor) readFaults(ctx context.Context, t *model.Topology, k *tracked
 	}
 	k.sources = withEarlierSources(sources, k.sources)
 	if k.fastPath, err = hm.Statistics.FastPathNotices(ctx, t); err != nil {
+		return err
+	}
+	if k.halts, err = hm.Statistics.Halts(ctx, t); err != nil {
 		return err
 	}
 	k.notices, err = hm.Statistics.FieldNotices(ctx, t)

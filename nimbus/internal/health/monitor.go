@@ -138,6 +138,7 @@ type Statistics interface {
 	AllSites(ctx context.Context, t *model.Topology) (*model.CombinedStats, error)
 	Errors(ctx context.Context, t *model.Topology, now *model.CombinedStats, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error)
 	FastPathNotices(ctx context.Context, t *model.Topology) ([]problems.FastPathNotice, error)
+	Halts(ctx context.Context, t *model.Topology) ([]problems.Halt, error)
 	FieldNotices(ctx context.Context, t *model.Topology) ([]problems.FieldNotice, error)
 	SpoutSources(ctx context.Context, t *model.Topology, now *model.CombinedStats) ([]model.SpoutSource, error)
 }

@@ -56,6 +56,7 @@ type tracked struct {
 	faults     map[string]*monitor.Fault
 	faultsRead time.Time
 	notices    []problems.FieldNotice
+	halts      []problems.Halt
 	fastPath   []problems.FastPathNotice
 	crossing   crossing
 	sources    []model.SpoutSource

@@ -34,6 +34,8 @@ type Code struct {
 	Requests topology.Requests
 	// Routings has that of each of the user's bolts.
 	Routings map[string]Routing
+	// Bases has what the states of each of them are built from.
+	Bases map[string]Basis
 }
 
 // NewCode derives the system topology, tasks and resource requests from the saved conf and the stored topology. It returns Storm's
@@ -51,6 +53,7 @@ func NewCode(conf config.Conf, user *storm.StormTopology) (*Code, error) {
 		return nil, err
 	}
 	c.Routings = routingsOf(user)
+	c.Bases = BasesOf(conf, user)
 	return c, nil
 }
 
@@ -67,6 +70,16 @@ func (c *Code) Encode(ctx context.Context, format cluster.Format) (conf, user []
 		return nil, nil, fmt.Errorf("write code: %w", err)
 	}
 	return conf, user, nil
+}
+
+// TaskCount returns the number of a component's tasks in all sites.
+func (c *Code) TaskCount(component string) (tasks int32) {
+	for _, id := range c.Tasks {
+		if id == component {
+			tasks++
+		}
+	}
+	return tasks
 }
 
 // Submitter returns the user who submitted the topology, according to its conf.

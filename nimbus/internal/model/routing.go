@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How the input of each bolt is divided among its tasks.
+// What is stored with the keyed states of each bolt: how its input is divided among its tasks, and what else they are built from.
 
 package model
 
 import (
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/routing"
+	"github.com/gust-stream/gust/internal/state/basis"
 	"github.com/gust-stream/gust/internal/state/inputs"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -20,6 +22,21 @@ func routingsOf(user *storm.StormTopology) map[string]Routing {
 	all := map[string]Routing{}
 	for id, own := range inputs.Of(user) {
 		all[id] = Routing{own, own.Text()}
+	}
+	return all
+}
+
+// Basis has what the states of a bolt are built from, and the text that is stored with them.
+type Basis struct {
+	basis.Basis
+	Text string
+}
+
+// BasesOf returns the value of Code.Bases.
+func BasesOf(conf config.Conf, user *storm.StormTopology) map[string]Basis {
+	all := map[string]Basis{}
+	for id, own := range basis.Of(conf, user) {
+		all[id] = Basis{own, own.Text()}
 	}
 	return all
 }

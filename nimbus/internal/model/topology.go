@@ -240,6 +240,15 @@ type Submission struct {
 	Blobs map[string]string
 	// HomeUser is the topology's AuthenticatedOwner in its home site.
 	HomeUser string
+	Fit
+}
+
+// Fit lists the bolts whose keyed states a new version does not simply continue, by the names under which those are stored.
+type Fit struct {
+	// Dropped has the bolts that start empty because of their number of tasks, and Emptied those that do so for another reason.
+	Dropped, Emptied []string
+	// Unfit has the bolts that continue across an accepted change, after which their states no longer suit the previous version.
+	Unfit []string
 }
 
 // AuthenticatedOwner returns the topology's owner, or "" if its submitter was not authenticated.

@@ -22,6 +22,11 @@ type Version struct {
 	Blobs     []string         `json:"blobs,omitempty"`
 	// Discards lists the components whose state it deletes.
 	Discards []string `json:"discards,omitempty"`
+	// Prior lists the bolts whose states are copied before it starts, by their names in the version before. Emptied are those that then start empty.
+	Prior   []string `json:"prior,omitempty"`
+	Emptied []string `json:"emptied,omitempty"`
+	// Recovers is the id of the failed version whose copies this rollback puts back.
+	Recovers string `json:"recovers,omitempty"`
 	// Converts is true if the keyed states may have to be rescaled or renamed before it starts. Renamed has the new name of each component
 	// of the version before that has one. Unconverted is why that has failed, or why a member site lacks it. Its workers then never start.
 	Converts    bool              `json:"converts,omitempty"`

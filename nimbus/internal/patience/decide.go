@@ -124,7 +124,7 @@ func (f facts) byAnalysis(id string) monitor.Stake {
 	case c.Refusal != "":
 		return late("its fields are not analysed, as " + c.Refusal)
 	}
-	switch unkept := c.Unkept(); {
+	switch unkept := c.Unkept(c.Results); {
 	case len(unkept) == 1:
 		return late("its field " + unkept[0] + " is not kept")
 	case len(unkept) > namedFields:

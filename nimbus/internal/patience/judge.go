@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/state/discovery"
@@ -82,6 +83,8 @@ type Judge struct {
 	Deps
 	cfg    Config
 	wakeup chan struct{}
+	// submits limits the analyses for which submits wait.
+	submits *semaphore.Weighted
 
 	// mu guards analyses, which is indexed by topology id, and their fields. No other lock is taken while it is held.
 	mu       sync.Mutex
@@ -103,7 +106,7 @@ type analysis struct {
 
 // New returns a Judge that knows no topology. It starts nothing.
 func New(cfg Config) *Judge {
-	return &Judge{cfg: cfg, wakeup: make(chan struct{}, 1), analyses: map[string]*analysis{}}
+	return &Judge{cfg: cfg, wakeup: make(chan struct{}, 1), submits: semaphore.NewWeighted(1), analyses: map[string]*analysis{}}
 }
 
 // Stakes says what each of the user's components would lose. It returns at once, and has a missing analysis made next.
@@ -231,6 +234,32 @@ func (j *Judge) analyse(ctx context.Context, t *model.Topology) discovery.Report
 	})
 }
 
+// Analyser returns a function that analyses a version which is not stored yet, and whose JAR is a file. One such JVM runs at a time.
+func (j *Judge) Analyser(jar func() (string, error)) func(context.Context, *model.Code, map[string][]string) (*discovery.Report, error) {
+	return func(ctx context.Context, c *model.Code, settings map[string][]string) (*discovery.Report, error) {
+		file, err := jar()
+		if err == nil {
+			err = j.submits.Acquire(ctx, 1)
+		}
+		if err != nil {
+			return nil, err
+		}
+		defer j.submits.Release(1)
+		id := c.Conf.String(config.StormId, "")
+		download := func(ctx context.Context, key, path string) error {
+			if key == model.JarKey(id) {
+				return linkTo(file, path)
+			}
+			return j.link(ctx, key, path)
+		}
+		report := j.Discover(ctx, discovery.Input{ID: id, Conf: c.Conf, Topology: c.User, Sources: j.cfg.Sources, Download: download, Settings: settings})
+		if report.Failure != nil {
+			j.Log.Warn("cannot analyse a submitted topology", zap.String("topology_id", id), zap.Error(report.Failure))
+		}
+		return &report, ctx.Err()
+	}
+}
+
 // link makes a path lead to the file of a blob, which saves a copy of a large JAR.
 func (j *Judge) link(_ context.Context, key, path string) error {
 	blob, err := j.Blobs.Open(key)
@@ -238,7 +267,11 @@ func (j *Judge) link(_ context.Context, key, path string) error {
 		return fmt.Errorf("open blob %s: %w", key, err)
 	}
 	defer blob.Close() //nolint:errcheck // only its name is used
-	file, err := filepath.Abs(blob.Name())
+	return linkTo(blob.Name(), path)
+}
+
+func linkTo(file, path string) error {
+	file, err := filepath.Abs(file)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ package replication
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -43,6 +45,7 @@ type Deps struct {
 	Scheduling Scheduling
 	Sites      Sites
 	States     States
+	Statistics Statistics
 	Log        *zap.Logger
 	Now        func() time.Time
 }
@@ -121,6 +124,11 @@ type States interface {
 	WatchReports(ctx context.Context, changed func()) error
 }
 
+// Statistics is what this package needs from package statistics.
+type Statistics interface {
+	Local(ctx context.Context, t *model.Topology) (*stats.Topology, error)
+}
+
 // Controller decides on the primary and the replica hosts of each keyed state. It is safe for concurrent use. It needs no lock,
 // because its copy of the records belongs to the goroutine of Run and other goroutines read an immutable snapshot.
 type Controller struct {
@@ -141,6 +149,10 @@ type Controller struct {
 	// loads tells whether a committed load may be waiting for its records.
 	loads loadWatch
 	needs needs
+	// unopened has the states that their bolts have not opened, by topology id.
+	unopened atomic.Pointer[map[string][]string]
+	// acceptedEmpty maps the tasks that may start empty to the term of the survey in which an operator has said so.
+	acceptedEmpty sync.Map
 	// symptoms holds the supervisors' reports, and sick the faults that were last found in them.
 	symptoms symptomTable
 	sick     atomic.Pointer[[]problems.Sick]

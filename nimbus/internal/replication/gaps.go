@@ -19,6 +19,8 @@ type usage struct {
 	missed bool
 	// used is true if a task in this site uses the state, and the state waits for no keys from another site.
 	used bool
+	// unopened is true if the state's bolt has executed tuples without opening it.
+	unopened bool
 	// dropped is true if the version has ordered the earlier states of the component to be dropped.
 	dropped bool
 	// fresh is true if the version is a submit that continues no state.
@@ -44,13 +46,18 @@ func (u usage) withGaps(old, next replica.SetRecord, now int64) replica.SetRecor
 	if u.missed {
 		return withMissedVersion(next, u.since).WithGapsClosed(now, isOver)
 	}
+	if u.unopened {
+		return next.WithGaps(replica.InputGap{Cause: replica.GapUnopened, From: u.since})
+	}
 	if !u.used && next.Fetch != "" {
 		return next
 	}
 	if !u.used {
 		return next.WithGapsClosed(now, isOver)
 	}
-	return next.WithoutGaps(u.excuses).WithGapsClosed(now, func(replica.InputGap) bool { return true })
+	return next.WithoutGaps(u.excuses).WithGapsClosed(now, func(g replica.InputGap) bool {
+		return g.Cause != replica.GapAbandoned || g.From < u.since // Only another version can store those fields again.
+	})
 }
 
 // wasRestored reports whether a state has just been filled from its replica in a standby site.
@@ -81,6 +88,8 @@ func (u usage) excuses(g replica.InputGap) bool {
 		return u.fresh || u.rereads
 	case replica.GapEmptied:
 		return u.rereads
+	case replica.GapUnopened: // The bolt has only opened it late.
+		return g.From == u.since
 	default:
 		return false
 	}

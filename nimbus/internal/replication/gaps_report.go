@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/kafkaspout"
+	"github.com/gust-stream/gust/nimbus/internal/continuity"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
@@ -149,7 +150,7 @@ func noteMissed(c *model.Code, missed gapped, dropped []string) {
 	for _, state := range missed.names() {
 		bolt := stateapi.ComponentOf(state.Component, func(id string) bool { return c.User.Bolts[id] != nil })
 		isOwn := state.Topology == name && state.Owner == c.Submitter()
-		isUsed := whyUnused(c.Conf, c.User, bolt, c.User.Bolts[bolt] != nil, state.Component) == "" && !hasStormsProvider(c, bolt)
+		isUsed := continuity.WhyUnused(c.Conf, c.User, bolt, c.User.Bolts[bolt] != nil, state.Component) == "" && !continuity.HasStormsProvider(c, bolt)
 		if isOwn && isUsed && !slices.Contains(dropped, bolt) {
 			warnings = append(warnings, fmt.Sprintf("the state %.200q comes back with a gap: it may lack %s. The problem state-gap has the remedies",
 				state.Component, missed[state].gaps[0]))

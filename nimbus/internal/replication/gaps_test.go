@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/continuity"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -72,11 +73,11 @@ func TestAStatefulBoltWithStormsProviderMissesItsState(t *testing.T) {
 	const gusts = "io.github.guststream.state.KeyValueStateProvider"
 	for provider, want := range map[string]bool{"": true, "org.apache.storm.redis.state.RedisKeyValueStateProvider": true, gusts: false} {
 		c := kafkaCode("count", config.Conf{config.TopologyStateProvider: provider})
-		if hasStormsProvider(c, "count") {
+		if continuity.HasStormsProvider(c, "count") {
 			t.Errorf("a plain bolt has the provider %q", provider)
 		}
 		c.User.Bolts["count"].BoltObject.SerializedJava = []byte("org.apache.storm.topology.StatefulBoltExecutor")
-		if got := hasStormsProvider(c, "count"); got != want {
+		if got := continuity.HasStormsProvider(c, "count"); got != want {
 			t.Errorf("the provider %q gives %t", provider, got)
 		}
 	}

@@ -14,11 +14,11 @@ import (
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/kafkaspout"
+	"github.com/gust-stream/gust/nimbus/internal/continuity"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
-	"github.com/gust-stream/gust/topology"
 )
 
 // takesInput reports whether a topology's spouts may be emitting.
@@ -57,6 +57,7 @@ func (s *recordSet) usageOf(w replica.SetRecord) usage {
 	arrived := arrival == "" || arrival == w.Came
 	u := usage{since: kafkaspout.TimeOf(t.ID) * 1000, missed: !opened && takesInput(t)}
 	u.used = opened && arrived && w.Left == "" && w.Fetch == ""
+	u.unopened = u.used && s.isUnopened(t.ID, w.Def.Component)
 	bolt := t.ComponentOfState(w.Def.Component)
 	u.dropped = slices.Contains(t.Code.Conf.Strings(config.GustStateDrop), stateapi.DropEntry(bolt, w.Def.Tasks))
 	if t.MultiSite != nil {
@@ -75,21 +76,10 @@ func (s *recordSet) usageOf(w replica.SetRecord) usage {
 // opens reports whether a task of t in this site uses a state, as far as Nimbus can tell.
 func opens(t *model.Topology, w replica.SetRecord) bool {
 	isOlder := w.UsedSince != 0 && w.UsedSince < kafkaspout.TimeOf(t.ID)
-	if isOlder && w.Def.Encoder == fieldstate.KeyValueEncoder && hasStormsProvider(t.Code, t.ComponentOfState(w.Def.Component)) {
+	if isOlder && w.Def.Encoder == fieldstate.KeyValueEncoder && continuity.HasStormsProvider(t.Code, t.ComponentOfState(w.Def.Component)) {
 		return false
 	}
 	return hasTask(t, &w.Def)
-}
-
-// hasStormsProvider reports whether a stateful Java bolt gets its KeyValueState from Storm, and so leaves gust's alone.
-func hasStormsProvider(c *model.Code, bolt string) bool {
-	if c.User.Bolts[bolt] == nil {
-		return false
-	}
-	general := c.Conf.String(config.TopologyStateProvider, "")
-	provider := topology.ComponentConf(c.User, bolt).String(config.TopologyStateProvider, general)
-	isStorms := provider == "" || strings.HasPrefix(provider, "org.apache.storm.")
-	return isStorms && boltContains(c, bolt, "org.apache.storm.topology.StatefulBoltExecutor")
 }
 
 // continuesState reports whether t uses a state that an earlier topology of its name has written, or that was imported.

@@ -111,6 +111,7 @@ func (s *recordSet) loadSteps(load statestore.Load) (steps []statestore.Update) 
 			}
 			w = w.Loaded(v, load.ID, state.Def, state.Primary, load.Force).WithStagedReplicas(load.ReplicasOf(i))
 			w.Routing = load.Routings[state.Def.Component]
+			w.Basis = load.Bases[state.Def.Component]
 			w.UsedSince = load.UsedSince
 			return w.WithGaps(load.Gaps[state.Def.Component]...)
 		})

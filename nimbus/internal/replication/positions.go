@@ -9,6 +9,7 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -37,6 +38,8 @@ type succession struct {
 	usedSince map[string]int64
 	// renamed maps the former names of bolts to their new names.
 	renamed map[string]string
+	// read is continuity.Verdict.Read.
+	read map[string][]string
 }
 
 // usedSince returns the SetRecord.UsedSince of the record that follows old.
@@ -58,7 +61,7 @@ func (s *recordSet) usedSince(old, next replica.SetRecord) int64 {
 }
 
 // boltsUsedSince returns succession.usedSince. It does not use the snapshot, which a new leader may not have yet.
-func (rc *Controller) boltsUsedSince(ctx context.Context, c *model.Code) (map[string]int64, error) {
+func (rc *Controller) boltsUsedSince(ctx context.Context, c *model.Code, renamed map[string]string) (map[string]int64, error) {
 	since := map[string]int64{}
 	if !kafkaspout.FeedsState(c.Conf, c.User) {
 		return since, nil
@@ -68,7 +71,8 @@ func (rc *Controller) boltsUsedSince(ctx context.Context, c *model.Code) (map[st
 		return nil, fmt.Errorf("read the records of the state that Kafka spouts feed: %w", err)
 	}
 	for _, record := range records {
-		bolt := componentWithBolt(record.Def.Component, record.Bolt, func(id string) bool { return c.User.Bolts[id] != nil })
+		bolt := componentWithBolt(record.Def.Component, record.Bolt, func(id string) bool { return c.User.Bolts[id] != nil || renamed[id] != "" })
+		bolt = cmp.Or(renamed[bolt], bolt)
 		since[bolt] = max(since[bolt], record.UsedSince)
 	}
 	return since, nil
@@ -110,6 +114,11 @@ func (rc *Controller) successionOf(c *model.Code, known []statestore.StateCompon
 		running = nil
 	}
 	s.stored = rc.storedBolts(c, running, known)
+	for former, name := range renamed {
+		if s.stored[former] && !replaces {
+			s.stored[name] = true
+		}
+	}
 	for bolt := range s.stored {
 		if c.User.Bolts[bolt] == nil && slices.Contains(c.Conf.Strings(config.GustUpdateRemoved), bolt) {
 			s.removed[bolt] = true
@@ -194,15 +203,6 @@ func (s succession) emptyBolts(conf config.Conf, f kafkaspout.Feed) []string {
 	})
 }
 
-// changesGroup reports whether an update gives a spout another consumer group. The new group lacks the offsets of the running version.
-func (s succession) changesGroup(c *model.Code, spout string) bool {
-	if s.running == nil {
-		return false
-	}
-	before := kafkaspout.GroupOf(s.running.User.Spouts[spout])
-	return before != "" && before != kafkaspout.GroupOf(c.User.Spouts[spout])
-}
-
 // beginsAgain reports whether an update lets a spout with EARLIEST read its topics again, although it has fed state so far.
 func (s succession) beginsAgain(c *model.Code, f kafkaspout.Feed, next kafkaspout.Continuation) bool {
 	if s.running == nil || f.Off || next.Stored {
@@ -227,16 +227,17 @@ func notePositions(c *model.Code, s succession) {
 		if f.Off || next.Entry() == nil {
 			continue
 		}
-		continued[f.Spout] = next.Entry()
+		topics, recorded := s.read[f.Spout]
+		entry := config.Conf(next.Entry())
+		entry.SetStrings("read", topics)
+		continued[f.Spout] = map[string]any(entry)
 		if unknown {
 			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state that may not match its group's offsets, for example after an "+
-				"import. Unless those offsets have been reset, EARLIEST reads the topic again, so records may count twice. With another strategy, "+
+				"import. Unless those offsets have been reset, a spout with EARLIEST waits for gust state accept. With another strategy, "+
 				"the state may lack earlier records", f.Spout))
 			continue
 		}
-		if next.Stored && s.changesGroup(c, f.Spout) {
-			warnings = append(warnings, fmt.Sprintf("the spout %.200q feeds stored state, but its group.id has changed. Unless the new group has the "+
-				"old group's offsets, records count twice or are skipped. Give the spout a fixed group.id", f.Spout))
+		if recorded && len(topics) == 0 { // Its group or its topics are new to the state.
 			continue
 		}
 		if next.Stored && !next.Replaces {

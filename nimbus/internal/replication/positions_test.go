@@ -43,12 +43,6 @@ func earliestCode(bolt string) *model.Code {
 	return c
 }
 
-func inGroup(group string) *model.Code {
-	c := kafkaCode("count", nil)
-	c.User.Spouts["lines"].Common = &storm.ComponentCommon{JSONConf: new(`{"config.groupid": "` + group + `"}`)}
-	return c
-}
-
 func TestWhereKafkaSpoutsContinue(t *testing.T) {
 	t.Parallel()
 	const both = "map[lines:[EARLIEST LATEST] table:[LATEST]]"
@@ -66,7 +60,7 @@ func TestWhereKafkaSpoutsContinue(t *testing.T) {
 	}{
 		"FirstSubmit":        {kafkaCode("count", nil), succession{}, "map[]", "<nil>"},
 		"SubmitWithState":    {kafkaCode("count", nil), succession{stored: stored, usedSince: used}, "map[lines:[EARLIEST]]", "even with the strategy EARLIEST"},
-		"SubmitAfterImport":  {kafkaCode("count", nil), succession{stored: stored}, "map[lines:[EARLIEST]]", "EARLIEST reads the topic again"},
+		"SubmitAfterImport":  {kafkaCode("count", nil), succession{stored: stored}, "map[lines:[EARLIEST]]", "EARLIEST waits for gust state accept"},
 		"Update":             {kafkaCode("count", nil), succession{replaces: true, running: running, stored: stored}, both, "<nil>"},
 		"UpdateWithoutState": {kafkaCode("count", nil), succession{replaces: true, running: running}, "map[lines:[LATEST] table:[LATEST]]", "<nil>"},
 		"Rename": {
@@ -84,8 +78,11 @@ func TestWhereKafkaSpoutsContinue(t *testing.T) {
 			succession{replaces: true, running: running, dropped: []string{"count"}},
 			"map[lines:[LATEST] table:[LATEST]]", `["count" "split"] get all records again`,
 		},
-		"SameGroup": {inGroup("a"), succession{replaces: true, running: inGroup("a"), stored: stored}, both, "<nil>"},
-		"NewGroup":  {inGroup("b"), succession{replaces: true, running: inGroup("a"), stored: stored}, both, "its group.id has changed"},
+		"NewGroup": {
+			kafkaCode("count", nil),
+			succession{stored: stored, usedSince: map[string]int64{"count": 1}, read: map[string][]string{"lines": nil}},
+			"map[lines:[EARLIEST]]", "<nil>",
+		},
 		"NewState":  {kafkaCode("totals", nil), succession{replaces: true, running: running, stored: stored}, both, `["totals"] lacks the earlier records`},
 		"TurnedOff": {kafkaCode("count", config.Conf{config.GustKafkaPosition: false}), succession{replaces: true, stored: stored}, "map[]", "<nil>"},
 		"SitePart":  {kafkaCode("count", fromHome), succession{}, "map[lines:[EARLIEST LATEST]]", "<nil>"},

@@ -56,6 +56,10 @@ func (rc *Controller) Run(ctx context.Context) error {
 		rc.followRecoveries(ctx)
 		return nil
 	})
+	group.Go(func() error {
+		rc.followOpenings(ctx)
+		return nil
+	})
 	group.Go(func() error { return rc.reconcileLoop(ctx) })
 	return group.Wait()
 }
@@ -103,6 +107,8 @@ func (rc *Controller) newTerm() *recordSet {
 	s.wanted = func(d *stateapi.Definition) bool { return hasTask(rc.Model.ByName(d.Topology), d) }
 	s.runs = rc.runs
 	s.isUpdate = rc.isUpdate
+	s.isUnopened = rc.isUnopened
+	s.isAcceptedEmpty = rc.isAcceptedEmpty
 	s.roomOf = func(node string) model.StateRoom { return rc.Model.StateRoom(node, rc.Now()) }
 	s.fetch = func(d stateapi.Definition) string { return rc.replicaSite(d, s.elsewhere) }
 	return s

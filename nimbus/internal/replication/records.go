@@ -72,6 +72,9 @@ type recordSet struct {
 	// isUpdate reports whether a topology has replaced an earlier version, and consumers has the ids of those that take input.
 	isUpdate  func(*model.Topology) bool
 	consumers map[string]bool
+	// isUnopened and isAcceptedEmpty are those of the Controller.
+	isUnopened      func(id, state string) bool
+	isAcceptedEmpty func(name stateapi.Name, term uint64) bool
 	// roomOf returns a supervisor's room for the tables of states.
 	roomOf func(node string) model.StateRoom
 	// breaches are those of the decisions that are being stored.
@@ -93,6 +96,8 @@ type recordSet struct {
 	removals map[stateapi.Name]statestore.Removal
 	// heldBack holds the tasks that the last decide skipped because their records are unconfirmed. They are polled until a deadline.
 	heldBack map[stateapi.Name]bool
+	// halted has those of them that wait for an operator.
+	halted []stateapi.Name
 	// parked is like heldBack for tasks that are not assigned, which need no polling.
 	parked map[stateapi.Name]bool
 	// conflicting holds the number of conflicts of each topology as last reported, so that only changes cause events.
@@ -114,12 +119,14 @@ func newRecordSet() *recordSet {
 		records: map[stateapi.Name]*knownRecord{}, until: map[string]time.Time{}, last: map[string]statestore.Host{},
 		site: replica.Redundancy{Copies: defaultReplicas},
 		left: func(w replica.SetRecord) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
-		removals: map[stateapi.Name]statestore.Removal{},
-		absences: map[stateapi.Name]absence{},
-		wanted:   func(*stateapi.Definition) bool { return false },
-		runs:     func(string) bool { return true },
-		isUpdate: func(*model.Topology) bool { return false },
-		roomOf:   func(string) model.StateRoom { return model.StateRoom{} },
+		removals:        map[stateapi.Name]statestore.Removal{},
+		absences:        map[stateapi.Name]absence{},
+		wanted:          func(*stateapi.Definition) bool { return false },
+		runs:            func(string) bool { return true },
+		isUpdate:        func(*model.Topology) bool { return false },
+		isUnopened:      func(string, string) bool { return false },
+		isAcceptedEmpty: func(stateapi.Name, uint64) bool { return false },
+		roomOf:          func(string) model.StateRoom { return model.StateRoom{} },
 	}
 }
 
@@ -209,6 +216,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 	var steps []statestore.Update
 	byVersion := map[int][]replica.Candidate{}
 	s.heldBack, s.parked = map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
+	s.halted = nil
 	counts := sync.OnceValue(func() map[stateapi.Name][]int32 { return s.taskCounts(s.componentOf) })
 	for name, k := range s.records {
 		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after, Heir: s.migration.TargetOf(&k.Def)}
@@ -230,6 +238,10 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 			v.StandIn = v.Home != ""
 		}
 		switch c := s.confirm(k.SetRecord(), own, assigned); {
+		case c == halted:
+			s.heldBack[name] = true
+			s.halted = append(s.halted, name)
+			continue
 		case c == awaited:
 			s.heldBack[name] = true
 			steps = append(steps, s.missedVersionSteps(k)...)
@@ -263,8 +275,8 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 
 // hasCurrentMarks reports whether the fields of a record that follow from its topology are up to date.
 func (s *recordSet) hasCurrentMarks(w replica.SetRecord) bool {
-	return s.left(w) == w.Left && s.routingOf(w) == w.Routing && s.staysOrphaned(w) == w.Orphaned && s.isRegional(w) == w.Regional &&
-		s.usedSince(w, w) == w.UsedSince && s.hasCurrentGaps(w)
+	return s.left(w) == w.Left && s.routingOf(w) == w.Routing && s.basisOf(w) == w.Basis &&
+		s.staysOrphaned(w) == w.Orphaned && s.isRegional(w) == w.Regional && s.usedSince(w, w) == w.UsedSince && s.hasCurrentGaps(w)
 }
 
 // ensureRecord adds an empty record for a task that has none.
@@ -299,6 +311,7 @@ func (s *recordSet) nextRecord(w replica.SetRecord, v replica.View, reports []st
 		next = next.WithLeft(s.left(next), v)
 		next.Bolt = s.boltOf(next)
 		next.Routing = s.routingOf(next)
+		next.Basis = s.basisOf(next)
 		next.Regional = s.isRegional(next)
 		next.UsedSince = s.usedSince(w, next)
 		next.Orphaned = s.isOrphaned(w, next, v.Claims)

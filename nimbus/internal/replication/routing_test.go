@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/routing"
+	"github.com/gust-stream/gust/nimbus/internal/continuity"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -31,7 +32,7 @@ func groupedBy(fields ...string) *model.Code {
 	}
 }
 
-func TestAnOlderRecordLearnsItsGroupingAndASubmitMustKeepIt(t *testing.T) {
+func TestAnOlderRecordLearnsItsGrouping(t *testing.T) {
 	t.Parallel()
 	var running *model.Topology
 	s := newRecordSet()
@@ -45,21 +46,15 @@ func TestAnOlderRecordLearnsItsGroupingAndASubmitMustKeepIt(t *testing.T) {
 		s.applied(s.decide(nil, homeAt("n")))
 	}
 	known := &snapshot{routings: s.routings(), tasks: s.taskCounts(withoutTask)}
-	if err := checkRoutings(groupedBy("shop", "item"), known, nil, false); err != nil {
-		t.Error(err)
-	}
-	if err := checkRoutings(groupedBy("item", "shop"), known, nil, false); !strings.Contains(fmt.Sprint(err), "rescale t count=2 --fields 'item,shop';") {
-		t.Errorf("swapped fields give %v", err)
-	}
-	if err := checkRoutings(groupedBy("day"), known, nil, false); !strings.Contains(fmt.Sprint(err), "to keep the state, submit it with the former grouping") {
-		t.Errorf("another field gives %v", err)
+	if stored := known.routings[withoutTask(def.Name)].text; stored != groupedBy("shop", "item").Routings["count"].Text {
+		t.Errorf("the recorded grouping is %s", stored)
 	}
 	shuffled := groupedBy()
 	shuffled.Conf[config.GustStateRegrouped] = "count"
-	err := checkRoutings(shuffled, known, nil, false)
+	noteRoutings(shuffled, known, nil, false)
 	warnings := fmt.Sprint(shuffled.Conf[config.GustStateWarnings])
-	if err != nil || !strings.Contains(warnings, "stays on its tasks") || !strings.Contains(warnings, "but a shuffle grouping") {
-		t.Errorf("the override gives %v and %s", err, warnings)
+	if !strings.Contains(warnings, "stays on its tasks") || !strings.Contains(warnings, "but a shuffle grouping") {
+		t.Errorf("the override gives %s", warnings)
 	}
 }
 
@@ -67,9 +62,9 @@ func TestASubmitWarnsIfItCannotCompareTheGrouping(t *testing.T) {
 	t.Parallel()
 	for tasks, warns := range map[int32]bool{1: false, 2: true} {
 		c := groupedBy("shop")
-		err := checkRoutings(c, &snapshot{tasks: map[stateapi.Name][]int32{{Topology: "t", Component: "count"}: {tasks}}}, nil, false)
-		if warnings := fmt.Sprint(c.Conf[config.GustStateWarnings]); err != nil || strings.Contains(warnings, "not recorded") != warns {
-			t.Errorf("a state of %d tasks gives %v and %s", tasks, err, warnings)
+		noteRoutings(c, &snapshot{tasks: map[stateapi.Name][]int32{{Topology: "t", Component: "count"}: {tasks}}}, nil, false)
+		if warnings := fmt.Sprint(c.Conf[config.GustStateWarnings]); strings.Contains(warnings, "not recorded") != warns {
+			t.Errorf("a state of %d tasks gives %s", tasks, warnings)
 		}
 	}
 }
@@ -77,9 +72,9 @@ func TestASubmitWarnsIfItCannotCompareTheGrouping(t *testing.T) {
 func TestAnUpdateWarnsIfItDividesAShuffledTask(t *testing.T) {
 	t.Parallel()
 	c := groupedBy()
-	err := checkRoutings(c, &snapshot{tasks: map[stateapi.Name][]int32{{Topology: "t", Component: "count"}: {1}}}, nil, true)
-	if warnings := fmt.Sprint(c.Conf[config.GustStateWarnings]); err != nil || !strings.Contains(warnings, "but a shuffle grouping") {
-		t.Errorf("the update gives %v and %s", err, warnings)
+	noteRoutings(c, &snapshot{tasks: map[stateapi.Name][]int32{{Topology: "t", Component: "count"}: {1}}}, nil, true)
+	if warnings := fmt.Sprint(c.Conf[config.GustStateWarnings]); !strings.Contains(warnings, "but a shuffle grouping") {
+		t.Errorf("the update gives %s", warnings)
 	}
 }
 
@@ -95,10 +90,14 @@ func TestTheGroupingOfAStaleStateCountsOnlyIfThatIsTaken(t *testing.T) {
 		t.Errorf("its routing becomes %s, although its entries have not moved", got)
 	}
 	s.load([]statestore.Record{{Word: record}}, 0, time.Time{})
+	rc := &Controller{}
+	rc.snapshot.Store(&snapshot{routings: s.routings()})
 	for _, taken := range []bool{false, true} {
 		c := groupedBy("shop")
 		c.Conf[config.GustStateTakeStale] = taken
-		if err := checkRoutings(c, &snapshot{routings: s.routings(), tasks: s.taskCounts(withoutTask)}, nil, false); (err != nil) != taken {
+		in := continuity.Input{Next: c}
+		in.States = rc.statesFor(in, nil, []replica.SetRecord{record}, nil)
+		if _, err := continuity.Compare(in); (err != nil) != taken {
 			t.Errorf("taken %t: %v", taken, err)
 		}
 	}

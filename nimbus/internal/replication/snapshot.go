@@ -69,6 +69,9 @@ type snapshot struct {
 	returns map[stateapi.Name]replica.Peer
 	// surveyed is set if no running supervisor has yet to report its states.
 	surveyed bool
+	// halted is recordSet.halted, and term that of the survey.
+	halted []stateapi.Name
+	term   uint64
 }
 
 // snapshot summarizes the records.
@@ -91,8 +94,11 @@ func (s *recordSet) snapshot() *snapshot {
 	}
 	p.tasks = s.taskCounts(withoutTask)
 	for name, tasks := range s.unconfirmed() {
-		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], problems.State{Component: name.Component, Unconfirmed: tasks})
+		isHalted := slices.ContainsFunc(s.halted, func(task stateapi.Name) bool { return withoutTask(task) == name })
+		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], problems.State{Component: name.Component, Unconfirmed: tasks, Halted: isHalted})
 	}
+	p.halted = s.halted
+	p.term = s.survey.term
 	p.hosts = s.peers
 	p.bolts = s.bolts()
 	p.routings = s.routings()

@@ -113,82 +113,81 @@ const (
 	dropChanged  = "drop"
 )
 
-// CheckTaskCounts refuses a topology in which a component has a different number of tasks than its existing keyed states, because
-// tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. It also checks the groupings. With replaces, c is an
-// update, which rescales and renames the states before it starts. It modifies c, which must not be shared yet.
-func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code, replaces bool) error {
+// CheckStates refuses a version that does not fit the existing keyed states, and otherwise notes in its conf how they continue. It modifies c,
+// which must not be shared yet.
+func (rc *Controller) CheckStates(ctx context.Context, c *model.Code, a Arrival) (fit model.Fit, _ error) {
 	removeOwnKeys(c.Conf)
-	if err := rc.checkLoads(ctx, c.Conf.String(config.TopologyName, "")); err != nil {
-		return err
-	}
-	reports, err := rc.States.Inventories(ctx)
-	if err != nil {
-		return err
-	}
-	name, owner := c.Conf.String(config.TopologyName, ""), c.Submitter()
 	tasks := map[string]int32{}
 	for _, component := range c.Tasks {
 		tasks[component]++
 	}
-	if err := cmp.Or(checkTTL(c.Conf, tasks), checkBoltConfs(c, tasks)); err != nil {
-		return err
+	if err := cmp.Or(rc.checkLoads(ctx, c.Conf.String(config.TopologyName, "")), checkTTL(c.Conf, tasks), checkBoltConfs(c, tasks)); err != nil {
+		return fit, err
 	}
 	renamed, err := update.ParseRenamed(c.Conf.Strings(config.GustUpdateRenamed))
 	if err != nil {
-		return apierr.Invalid("%s: %v", config.GustUpdateRenamed, err)
+		return fit, apierr.Invalid("%s: %v", config.GustUpdateRenamed, err)
 	}
-	var known []statestore.StateComponent
+	isDataflow := c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine
+	known, err := rc.knownStates(ctx, c, tasks, func(state string) bool { return (a.Replaces || !isDataflow) && isRenamed(state, renamed, tasks) })
+	if err != nil {
+		return fit, err
+	}
+	if isDataflow {
+		return fit, rc.checkUpgrade(ctx, c, known, a.Replaces)
+	}
+	if err := checkBoltNames(c, rc.currentSnapshot().bolts); err != nil {
+		return fit, err
+	}
+	verdict, err := rc.compare(ctx, c, known, renamed, a)
+	if err != nil {
+		return fit, err
+	}
+	var drop []string
+	for _, bolt := range slices.Concat(verdict.Dropped, verdict.Emptied) {
+		drop = append(drop, cmp.Or(renamed[bolt], bolt))
+	}
+	rc.noteUnused(c, tasks, known, drop, a.Replaces)
+	c.Conf.SetStrings(config.GustStateWarnings, slices.Concat(c.Conf.Strings(config.GustStateWarnings), verdict.Warnings[:min(len(verdict.Warnings), maxUnused)]))
+	noteRenamedFields(c, renamed, rc.currentSnapshot().tasks)
+	noteEndless(c)
+	noteRoutings(c, rc.currentSnapshot(), drop, a.Replaces)
+	before := rc.successionOf(c, known, drop, renamed, a.Replaces)
+	before.read = verdict.Read
+	if before.usedSince, err = rc.boltsUsedSince(ctx, c, renamed); err != nil {
+		return fit, err
+	}
+	rc.noteSuccession(c, before)
+	rc.orderDrop(c, drop, len(verdict.Dropped), tasks)
+	return verdict.Fit, nil
+}
+
+// knownStates returns what the supervisors and the records say about the states of all topologies, without those that c takes along under
+// another name.
+func (rc *Controller) knownStates(ctx context.Context, c *model.Code, tasks map[string]int32, isTakenAlong func(state string) bool) (
+	known []statestore.StateComponent, _ error,
+) {
+	reports, err := rc.States.Inventories(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for node, report := range reports {
 		known = append(known, slices.DeleteFunc(report.Components, func(line statestore.StateComponent) bool {
-			isTakenAlong := replaces && isRenamed(line.Component, renamed, tasks)
-			return isTakenAlong || !rc.Retained(line) || rc.superseded(node, line) || rc.isRemoved(line)
+			return isTakenAlong(line.Component) || !rc.Retained(line) || rc.superseded(node, line) || rc.isRemoved(line)
 		})...)
 	}
-	componentOf := func(state string) string {
-		bolt := rc.currentSnapshot().bolts[stateapi.Name{Topology: name, Owner: owner, Component: state}]
-		return componentWithBolt(state, bolt, func(component string) bool { return tasks[component] > 0 })
-	}
-	for state, counts := range rc.currentSnapshot().tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
-		if state.Topology != name || state.Owner != owner || tasks[componentOf(state.Component)] == 0 {
+	name := c.Conf.String(config.TopologyName, "")
+	snapshot := rc.currentSnapshot()
+	for state, counts := range snapshot.tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
+		bolt := componentWithBolt(state.Component, snapshot.bolts[state], func(component string) bool { return tasks[component] > 0 })
+		if state.Topology != name || state.Owner != c.Submitter() || tasks[bolt] == 0 {
 			continue
 		}
 		for _, count := range counts {
-			known = append(known, statestore.StateComponent{Topology: name, Owner: owner, Component: state.Component, Tasks: count})
+			known = append(known, statestore.StateComponent{Topology: name, Owner: state.Owner, Component: state.Component, Tasks: count})
 		}
 	}
-	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
-		return rc.checkUpgrade(ctx, c, known, replaces)
-	}
-	rc.noteUnused(c, tasks, known, replaces)
-	if replaces {
-		noteRenamedFields(c, renamed, rc.currentSnapshot().tasks)
-	}
-	noteEndless(c)
-	var drop []string
-	var countErr error
-	for _, line := range known {
-		component := componentOf(line.Component)
-		now := tasks[component]
-		if line.Topology != name || line.Owner != owner || now == 0 || now == line.Tasks || slices.Contains(drop, component) {
-			continue
-		}
-		if c.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged {
-			drop = append(drop, component)
-		} else if !replaces {
-			countErr = cmp.Or(countErr, tasksChanged(line, component, now))
-		}
-	}
-	// The advice for a changed grouping also covers the number of tasks.
-	if err := cmp.Or(checkBoltNames(c, rc.currentSnapshot().bolts), checkRoutings(c, rc.currentSnapshot(), drop, replaces), countErr); err != nil {
-		return err
-	}
-	before := rc.successionOf(c, known, drop, renamed, replaces)
-	if before.usedSince, err = rc.boltsUsedSince(ctx, c); err != nil {
-		return err
-	}
-	rc.noteSuccession(c, before)
-	rc.orderDrop(c, drop, tasks)
-	return nil
+	return known, nil
 }
 
 // removeOwnKeys removes the keys that neither a submitter nor another site may set.
@@ -205,19 +204,21 @@ func (rc *Controller) noteSuccession(c *model.Code, before succession) {
 	noteMissed(c, rc.currentSnapshot().missed, before.dropped)
 }
 
-// orderDrop notes in the conf that the states of some components are to be dropped.
-func (rc *Controller) orderDrop(c *model.Code, components []string, tasks map[string]int32) {
+// orderDrop notes in the conf that the states of some components are to be dropped. The first ones, up to resized, have another number of tasks.
+func (rc *Controller) orderDrop(c *model.Code, components []string, resized int, tasks map[string]int32) {
 	if len(components) == 0 {
 		return
 	}
-	slices.Sort(components)
 	name := c.Conf.String(config.TopologyName, "")
 	rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", components))
 	c.Conf[config.GustStateDrop] = dropEntries(components, tasks)
+	if resized == 0 {
+		return
+	}
 	warnings, _ := c.Conf[config.GustStateWarnings].([]any)
 	c.Conf[config.GustStateWarnings] = append(warnings, fmt.Sprintf("%s: drop empties the state of %.200q, whose number of tasks has changed. "+
 		"If other states continue or this is an update, gust state ls then shows a gap, unless the spouts read their input again",
-		config.GustStateOnChange, components[:min(len(components), maxUnused)]))
+		config.GustStateOnChange, components[:min(resized, maxUnused)]))
 }
 
 // isRenamed reports whether a state belongs to a component that has a new name, or to the second replica of such an operator.
@@ -229,7 +230,7 @@ func isRenamed(state string, renamed map[string]string, tasks map[string]int32) 
 
 // noteUnused puts a warning into the conf for each known state that the topology leaves behind. Unless it replaces a running topology, there
 // is also one if it continues fields or Trident state, which its code knows nothing of.
-func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent, replaces bool) {
+func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent, dropped []string, replaces bool) {
 	var states []string
 	bolts := map[string]string{}
 	for _, line := range known {
@@ -250,20 +251,14 @@ func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []
 	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
 	warnings := append(unusedStates(c.Conf, c.User, tasks, states, bolts, retain), otherProviders(c, states)...)
 	if !replaces {
-		warnings = append(warnings, continuedStates(c.Conf, c.User, tasks, known, c.Submitter())...)
+		continued := slices.DeleteFunc(slices.Clone(known), func(line statestore.StateComponent) bool {
+			return slices.Contains(dropped, stateapi.ComponentOf(line.Component, func(id string) bool { return tasks[id] > 0 }))
+		})
+		warnings = append(warnings, continuedStates(c.Conf, c.User, tasks, continued, c.Submitter())...)
 	}
 	if warnings != nil {
 		c.Conf[config.GustStateWarnings] = warnings
 	}
-}
-
-// tasksChanged refuses a submit that gives the component of a state another number of tasks, and names the commands that help.
-func tasksChanged(state statestore.StateComponent, component string, tasks int32) error {
-	name := termtext.ShellWord(state.Topology)
-	return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; "+
-		"to keep the state, submit it with the former number, or first run: gust state rescale %s %s=%d; "+
-		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s --all-machines",
-		state.Component, state.Tasks, tasks, name, termtext.ShellWord(component), tasks, config.GustStateOnChange, dropChanged, name, termtext.ShellWord(state.Component))
 }
 
 // dropEntries returns the value of gust.state.drop for the changed components, given the number of tasks of every component. A component

@@ -43,6 +43,8 @@ type survey struct {
 	listenUntil, rejoinUntil time.Time
 	unregistered             time.Time // when the last such heartbeat came
 
+	traces traces
+
 	now     time.Time
 	unheard bool // a supervisor may be running that has not registered yet
 	pending bool // a registered or expected supervisor has not answered
@@ -64,6 +66,7 @@ func (rc *Controller) newSurvey(ctx context.Context) (survey, error) {
 	session := time.Duration(rc.cfg.Conf.Int(config.StormZookeeperSessionTimeout, 0)) * time.Millisecond
 	u.rejoinUntil = rc.Now().Add(session + rc.cfg.TaskTimeout)
 	before, err := rc.States.Survey(ctx)
+	u.traces.wiped = before == 0
 	u.term = max(u.term, before+1)                      // the previous leader's clock may be ahead of this one
 	host, _, _ := net.SplitHostPort(rc.cfg.ListenAddr)  // on loopback, no supervisor on another machine can report
 	if before == 0 && !net.ParseIP(host).IsLoopback() { // a new cluster state looks the same as a wiped one
@@ -116,6 +119,7 @@ func (s *recordSet) updateSurvey(infos map[string]*storm.SupervisorInfo, now tim
 		}
 		u.pending = u.pending || !u.answered[id] && now.Before(u.expected[id])
 	}
+	s.noteTraces()
 	for name, claims := range s.claims {
 		if _, known := u.rebuilding[topologyOf(name)]; !known && slices.ContainsFunc(claims, replica.Claim.HasData) {
 			u.rebuilding[topologyOf(name)] = now.Add(u.patience)
@@ -130,6 +134,7 @@ const (
 	confirmed confirmation = iota
 	awaited                // wait until a supervisor answers or a deadline passes
 	parked                 // wait until a supervisor answers or a task needs the state
+	halted                 // wait until a supervisor answers or an operator accepts an empty state
 )
 
 // confirm checks whether every supervisor that could contradict a task's record has answered or timed out. wanted is true if the
@@ -160,6 +165,10 @@ func (s *recordSet) confirm(w replica.SetRecord, reports []statestore.Report, wa
 		}
 		if u.now.Sub(u.wanted[w.Def.Name]) < u.patience {
 			return awaited
+		}
+	case !w.Exists() && len(claims)+len(w.Discarded) == 0 && u.mayBeElsewhere(w.Def):
+		if !s.isAcceptedEmpty(w.Def.Name, u.term) {
+			return halted
 		}
 	case !w.Exists() && len(claims)+len(w.Discarded) == 0 && u.now.Before(u.rebuilding[topologyOf(w.Def.Name)]):
 		return awaited

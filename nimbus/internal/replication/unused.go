@@ -5,7 +5,6 @@
 package replication
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/termtext"
+	"github.com/gust-stream/gust/nimbus/internal/continuity"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
@@ -59,7 +59,7 @@ func unusedStates(
 	}
 	for _, state := range slices.Compact(slices.Sorted(slices.Values(states))) {
 		component := componentWithBolt(state, bolts[state], func(component string) bool { return tasks[component] > 0 })
-		if why := whyUnused(conf, topo, component, tasks[component] > 0, state); why != "" && len(warnings) < maxUnused {
+		if why := continuity.WhyUnused(conf, topo, component, tasks[component] > 0, state); why != "" && len(warnings) < maxUnused {
 			warnings = append(warnings, fmt.Sprintf("the state %q is left behind: %s. %s. To go on with it, kill the topology and submit it as before, or roll an update back. "+
 				"It then has a gap, because it lacks this version's input", state, why, fate))
 		}
@@ -74,7 +74,7 @@ func continuedStates(conf config.Conf, topo *storm.StormTopology, tasks map[stri
 	for _, line := range known {
 		bolt := stateapi.ComponentOf(line.Component, func(id string) bool { return tasks[id] > 0 })
 		implicit := line.Component == bolt+fieldstate.Suffix || strings.HasPrefix(line.Component, bolt+fieldstate.TridentInfix)
-		if line.Topology == name && line.Owner == owner && implicit && line.Tasks == tasks[bolt] && whyUnused(conf, topo, bolt, true, line.Component) == "" {
+		if line.Topology == name && line.Owner == owner && implicit && line.Tasks == tasks[bolt] && continuity.WhyUnused(conf, topo, bolt, true, line.Component) == "" {
 			continued = append(continued, line.Component)
 		}
 	}
@@ -96,30 +96,13 @@ func hasTask(t *model.Topology, d *stateapi.Definition) bool {
 		return true
 	}
 	_, here := t.ExecutorOfState(d.Name)
-	return here && (t.IsDataflow() || whyUnused(t.Code.Conf, t.Code.System, t.ComponentOfState(d.Component), true, d.Component) == "")
+	return here && (t.IsDataflow() || continuity.WhyUnused(t.Code.Conf, t.Code.System, t.ComponentOfState(d.Component), true, d.Component) == "")
 }
 
 // IsUnused reports whether t has the bolt of a state, but does not open that state.
 func IsUnused(t *model.Topology, state string) bool {
 	bolt := t.ComponentOfState(state)
-	return t.TaskCount(bolt) > 0 && whyUnused(t.Code.Conf, t.Code.System, bolt, true, state) != ""
-}
-
-// whyUnused returns why no task opens a state, or "".
-func whyUnused(conf config.Conf, topo *storm.StormTopology, component string, exists bool, state string) string {
-	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
-	switch {
-	case strings.HasPrefix(state, "$"):
-	case !exists:
-		return fmt.Sprintf("the topology has no component %q any more, and a renamed one starts with empty state", component)
-	case state == component+fieldstate.Suffix && !fields.Covers(component):
-		return fmt.Sprintf("%s does not name the bolt %q, which starts from zero", config.GustStateFields, component)
-	case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !conf.Bool(config.GustStateTrident, false):
-		return config.GustStateTrident + " is not set, so Trident starts with empty state"
-	case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !hasTridentState(topo, component, state):
-		return fmt.Sprintf("the bolt %q no longer has it, and a state that Trident has given another number starts empty", component)
-	}
-	return ""
+	return t.TaskCount(bolt) > 0 && continuity.WhyUnused(t.Code.Conf, t.Code.System, bolt, true, state) != ""
 }
 
 // excuseUnused returns the states without the missing replicas of those that the topology has left behind, which are not its problem.
@@ -132,7 +115,7 @@ func excuseUnused(conf config.Conf, topo *storm.StormTopology, states []problems
 	for i := range states {
 		s := &states[i]
 		component := stateapi.ComponentOf(s.Component, exists)
-		if s.Bare+s.Short > 0 && whyUnused(conf, topo, component, exists(component), s.Component) != "" {
+		if s.Bare+s.Short > 0 && continuity.WhyUnused(conf, topo, component, exists(component), s.Component) != "" {
 			s.Bare, s.Short = 0, 0
 		}
 	}
@@ -153,21 +136,10 @@ func inWords(d time.Duration) string {
 	return d.String()
 }
 
-// hasTridentState reports whether a serialized bolt has a MemoryMapState and the id of a state. Java writes a string after its length.
-func hasTridentState(topo *storm.StormTopology, component, state string) bool {
-	bolt := topo.Bolts[component]
-	if bolt == nil {
-		return false
-	}
-	id, _, _ := strings.Cut(strings.TrimPrefix(state, component+fieldstate.TridentInfix), "-")
-	serialized := bolt.BoltObject.SerializedJava
-	return bytes.Contains(serialized, []byte("MemoryMapState$Factory")) && bytes.Contains(serialized, append([]byte{0, byte(len(id))}, id...))
-}
-
 // otherProviders returns a warning for each stateful Java bolt that has a state here, but would get one of Storm's instead.
 func otherProviders(c *model.Code, states []string) (warnings []any) {
 	for _, state := range slices.Compact(slices.Sorted(slices.Values(states))) {
-		if hasStormsProvider(c, state) && len(warnings) < maxUnused {
+		if continuity.HasStormsProvider(c, state) && len(warnings) < maxUnused {
 			warnings = append(warnings, fmt.Sprintf("the state %q is left behind, because %s is not gust's. "+
 				"If a later version uses it again, it has a gap", state, config.TopologyStateProvider))
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/state/basis"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -33,6 +34,8 @@ type order struct {
 	fallback *fallback
 	// removed lists the components with keyed state that may be missing, and the kept fields that may be dropped.
 	removed []string
+	// accepted has the differences that a rollback accepts.
+	accepted []string
 	// sameCode says that only parallelisms change. A plain rollback then passes over the running version, since it would undo nothing else.
 	sameCode bool
 	dryRun   bool
@@ -103,7 +106,16 @@ func (c *Controller) readmit(ctx context.Context, t *model.Topology, v *model.Ve
 	renamed := restoreNames(v, target, t.Code, code)
 	delete(code.Conf, config.GustUpdateClient)
 	o.target = target
-	s, err := stepsOf(t).readmit(ctx, c, restoration{order: o, running: t, code: code, renamed: renamed})
+	code.Conf.SetStrings(config.GustUpdateAccepted, slices.Concat(basis.Lasting(code.Conf.Strings(config.GustUpdateAccepted)), o.accepted))
+	if !t.IsDataflow() { // What the earlier version has removed at its time must not be removed again.
+		code.Conf.SetStrings(config.GustUpdateRemoved, o.removed)
+	}
+	code.Bases = model.BasesOf(code.Conf, code.User)
+	r := restoration{order: o, running: t, code: code, renamed: renamed, kind: o.kind}
+	if recoveredBy(v, target) != "" {
+		r.kind = update.Reverted
+	}
+	s, err := stepsOf(t).readmit(ctx, c, r)
 	if err != nil {
 		return nil, err
 	}

@@ -110,7 +110,7 @@ func (c *Controller) Rollback(ctx context.Context, r update.Rollback) (update.Pl
 	if err != nil {
 		return update.Plan{}, err
 	}
-	plan, err := c.rollBack(ctx, t, v, target, order{kind: update.Restored, by: by, removed: r.Remove, dryRun: r.DryRun})
+	plan, err := c.rollBack(ctx, t, v, target, order{kind: update.Restored, by: by, removed: r.Remove, accepted: r.Accept, dryRun: r.DryRun})
 	return plan, refusal(t, err)
 }
 

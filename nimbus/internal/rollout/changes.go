@@ -215,6 +215,7 @@ func confChanges(old, next config.Conf) (lines []string) {
 		config.StormId, config.TopologyWorkers, config.StormZookeeperTopologyAuthPayload, config.GustStateWarnings, config.GustStateDrop,
 		config.GustStateFieldsStored, config.GustTopologyUpdate, config.GustUpdateClient, config.GustUpdateRemoved, config.GustUpdateRenamed,
 		config.GustStateFieldsVersion, config.GustGatewayDetours, config.GustTopologySiteConfReplaced, config.GustKafkaPositionContinued,
+		config.GustKafkaPositionPrompt, config.GustUpdateAccepted,
 	}
 	text := func(conf config.Conf, key string) string {
 		if _, set := conf[key]; !set {

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/multisite"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/security/thriftauth"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/znode"
@@ -113,7 +114,7 @@ type Intake interface {
 	// Submit makes an ordinary submit. Admit makes only its checks, and Readmit makes them for the code of an earlier version of t.
 	Submit(ctx context.Context, s Submit) error
 	Admit(ctx context.Context, s Submit) (*model.Submission, error)
-	Readmit(ctx context.Context, t *model.Topology, earlier *model.Code) (*model.Submission, error)
+	Readmit(ctx context.Context, t *model.Topology, earlier *model.Code, kind update.Kind) (*model.Submission, error)
 	// StoreBlobs stores and replicates the blobs of a submission. It leaves to the batch what remains to be registered.
 	StoreBlobs(ctx context.Context, s *model.Submission, batch *cluster.Batch) error
 	// FetchBlobs fetches those blobs of a version that only other Nimbuses have.

@@ -107,7 +107,7 @@ func (c *Controller) dueChanges(ctx context.Context, o rescale.Options, x *model
 	if err != nil {
 		return nil, err
 	}
-	if x.Kind == update.Reverted {
+	if x.Kind == update.Reverted || x.Recovers != "" {
 		o.Target.OmitUndone(listing.States)
 	}
 	return o.Target.Changes(listing.States)
@@ -127,13 +127,13 @@ func (c *Controller) noteConversion(ctx context.Context, p *proposal, o rescale.
 		return nil, fmt.Errorf("%s must be 32 or 64", config.GustUpdateKeysIntegerBits)
 	}
 	// A component may open its first state between now and the switch.
-	x.Converts = len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
+	x.Converts = x.Converts || len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
 		before := t.TaskCount(id)
 		differs := before != next.TaskCount(id) || regroupOf(t, next, id, id) != ""
 		mayHaveState := before > 0 || stateful == nil || stateful(t, id)
 		return differs && mayHaveState
 	})
-	if !x.Converts || x.Kind == update.Reverted {
+	if !x.Converts || x.Kind == update.Reverted || x.Recovers != "" {
 		return nil, nil
 	}
 	changes, err := c.dueChanges(ctx, o, x)
@@ -192,8 +192,12 @@ func (d *driver) convert(ctx context.Context, t *model.Topology, x *model.Versio
 	}
 	o.Waiting = func(why error) { report(fmt.Sprintf("converting its keyed state: %.500s", why)) }
 	states := heldStates{d.Controller, t.ID, d.Model.Term()}
-	changes, err := d.dueChanges(ctx, o, x)
-	patient := false
+	var changes []rescale.Component
+	err = movePrior(ctx, states, t, x, o)
+	patient := extension.CodeOf(err) == extension.Unavailable
+	if err == nil {
+		changes, err = d.dueChanges(ctx, o, x)
+	}
 	if err == nil && len(changes) > 0 {
 		o.Progress(0, 0)
 		_, err = rescale.Run(ctx, states, o)

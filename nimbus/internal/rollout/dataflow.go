@@ -54,7 +54,7 @@ func (dataflowSteps) readmit(ctx context.Context, c *Controller, r restoration) 
 	if err := declareRemoved(r.code.Conf, o.removed); err != nil {
 		return nil, err
 	}
-	return c.Intake.Readmit(ctx, r.running, r.code)
+	return c.Intake.Readmit(ctx, r.running, r.code, r.kind)
 }
 
 // declareRemoved adds operators to those whose state a dataflow abandons.

@@ -15,7 +15,8 @@
 //     failure reactivates the old version and abandons the new one.
 //  5. Stop. The new assignment is held back (model.Topology.Held) until each supervisor of the old version has confirmed that its workers
 //     are gone, or is unreachable. Workers on an unreachable machine get no input, and lose their keyed states as after any failure.
-//     The keyed states are then rescaled and renamed (convert.go). If that fails, they are unchanged, and the version is rolled back unstarted.
+//     The keyed states are then rescaled and renamed (convert.go), after a copy of those that would no longer suit the old version (prior.go).
+//     If that fails, they are unchanged, and the version is rolled back unstarted.
 //  6. Judge. The new version runs, and is watched until it has been healthy for a while (verdict.go). If it fails instead, the same steps
 //     begin for a copy of the previous version. Such a rollback is never rolled back itself. That copy is kept ready meanwhile (fallback.go).
 //

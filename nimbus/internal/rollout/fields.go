@@ -5,6 +5,7 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,7 +50,7 @@ func (c *Controller) checkFields(ctx context.Context, p *proposal, stateful stat
 	}
 	p.noteEmptyFields(fields, dropsAll)
 	p.noteUncheckedLambdas(fields)
-	p.noteChangedSettings(fields, dropsAll)
+	p.noteUnfit(fields)
 	if unread == nil && p.kind == update.Updated {
 		p.rereadForEmptied(fields, dropsAll, stateful)
 	}
@@ -66,21 +67,13 @@ func (p *proposal) noteUncheckedLambdas(fields comparison) {
 	}
 }
 
-// noteChangedSettings warns of the values, such as arguments of a constructor, that change in a bolt whose fields are restored.
-func (p *proposal) noteChangedSettings(fields comparison, dropsAll bool) {
-	some := func(paths []string) []string { return paths[:min(len(paths), namedMisfits)] }
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if fields[name].isEmptied(dropsAll) {
-			continue
-		}
-		settings := fields[name].settings
-		if len(settings.Overwritten) > 0 {
-			p.warn(fmt.Sprintf("the new values of %.200q in the bolt %.200q have no effect, because they are inside kept objects; "+
-				"to apply them, name only the data fields of these objects in %s", some(settings.Overwritten), name, config.GustStateFields))
-		}
-		if len(settings.Applied) > 0 {
-			p.warn(fmt.Sprintf("the bolt %.200q has new values of %.200q, but its kept fields were filled under the old values; if the fields depend on them, "+
-				"as the slots of a window do, the bolt may fail or give wrong results until its state is removed", name, some(settings.Applied)))
+// noteUnfit notes the bolts of which the workers will delete kept fields.
+func (p *proposal) noteUnfit(fields comparison) {
+	misfits := slices.Collect(maps.Keys(fields.misfits()))
+	for _, id := range userComponents(p.running.Code) {
+		name := cmp.Or(p.version.Renamed[id], id)
+		if slices.ContainsFunc(misfits, func(field string) bool { return field[:strings.LastIndexByte(field, '/')] == name }) {
+			p.unfit = append(p.unfit, id)
 		}
 	}
 }
@@ -112,7 +105,7 @@ func checkMisfits(t *model.Topology, next *model.Code, x *model.Version, o order
 		return nil, refuseFields(refused, reasons, o.kind)
 	}
 	if o.kind != update.Updated {
-		setStrings(next.Conf, config.GustUpdateRemoved, droppable)
+		next.Conf.SetStrings(config.GustUpdateRemoved, droppable)
 	}
 	return warnings, nil
 }
@@ -124,13 +117,4 @@ func refuseFields(names, reasons []string, kind update.Kind) error {
 		return errors.New(text)
 	}
 	return fmt.Errorf(`%s; for storm jar, use -c '%s=["%.2000s"]'`, text, config.GustUpdateRemoved, strings.Join(names, `","`))
-}
-
-// setStrings sets a key to a list, or removes it if that is empty.
-func setStrings(conf config.Conf, key string, values []string) {
-	delete(conf, key)
-	for _, value := range values {
-		list, _ := conf[key].([]any)
-		conf[key] = append(list, value)
-	}
 }

@@ -36,8 +36,6 @@ type boltComparison struct {
 	hasOtherStates bool
 	// mayMistakeLambdas is true if the JAR has changed, and the bolt has lambdas that an earlier release has stored by their numbers.
 	mayMistakeLambdas bool
-	// settings has the values of the bolt's instance that the new version changes.
-	settings fieldfit.Settings
 }
 
 // misfits returns the fields that do not fit, by BOLT/FIELD.
@@ -91,15 +89,6 @@ func (s *storedBolt) hasUncheckedLambdas() bool {
 	return slices.ContainsFunc(slices.Concat(s.tasks...), fieldfit.Stored.HasUncheckedLambdas)
 }
 
-// paths returns the paths of the kept fields of all tasks.
-func (s *storedBolt) paths() (paths []string) {
-	for _, field := range slices.Concat(s.tasks...) {
-		paths = append(paths, field.Path)
-	}
-	slices.Sort(paths)
-	return slices.Compact(paths)
-}
-
 // compareFields compares the kept fields with a submission. With an error, the result lacks some tasks.
 func (c *Controller) compareFields(ctx context.Context, t *model.Topology, v *model.Versions, s *model.Submission, renamed map[string]string) (
 	comparison, error,
@@ -117,31 +106,41 @@ func (c *Controller) compareFields(ctx context.Context, t *model.Topology, v *mo
 		return nil, err
 	}
 	defer func() { _ = blob.Close() }() // only read
+	oldJar, err := jarOf(blob.File, writer)
+	if err != nil {
+		return nil, err
+	}
+	all, err := compareStored(stored, writer, oldJar, s, renamed)
+	return all, cmp.Or(err, unread)
+}
+
+// compareStored compares the fields that the build writer has stored with a submission.
+func compareStored(stored map[string]*storedBolt, writer *model.Code, oldJar *fieldfit.Jar, s *model.Submission, renamed map[string]string) (
+	comparison, error,
+) {
 	file, err := os.Open(s.Jar)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }() // only read
 	code := s.State.Code
-	oldJar, oldErr := jarOf(blob.File, writer)
-	newJar, newErr := jarOf(file, code)
-	if err := cmp.Or(oldErr, newErr); err != nil {
+	newJar, err := jarOf(file, code)
+	if err != nil {
 		return nil, err
 	}
 	settings, _ := fieldstate.Parse(code.Conf[config.GustStateFields]) // The choice of engines has checked it.
 	all := comparison{}
 	for id, bolt := range stored {
 		name := cmp.Or(renamed[id], id)
-		if code.User.Bolts[name] == nil || !settings.Covers(name) {
-			continue // The whole state is left behind.
+		if code.User.Bolts[name] == nil || !settings.Covers(name) || slices.Contains(s.Emptied, id) {
+			continue // The whole state is left behind or emptied.
 		}
 		old := fieldfit.Bolt{Jar: oldJar, Class: boltClass(writer, id)}
 		next := fieldfit.Bolt{Jar: newJar, Class: boltClass(code, name)}
 		all[name] = bolt.compare(old, next, settings.Components[name])
 		all[name].mayMistakeLambdas = bolt.hasUncheckedLambdas() && !oldJar.HasClassesOf(newJar)
-		all[name].settings = fieldfit.ChangedSettings(serializedBolt(writer, id), serializedBolt(code, name), bolt.paths())
 	}
-	return all, unread
+	return all, nil
 }
 
 // lastWriter returns the newest version that has become healthy, and so has restored and stored all of its fields.
@@ -164,14 +163,6 @@ func boltClass(code *model.Code, id string) string {
 	}
 	class, _ := fieldstate.BoltClass(bolt.BoltObject.SerializedJava)
 	return class
-}
-
-// serializedBolt returns nil if the code has no such Java bolt.
-func serializedBolt(code *model.Code, id string) []byte {
-	if bolt := code.User.Bolts[id]; bolt != nil {
-		return bolt.BoltObject.SerializedJava
-	}
-	return nil
 }
 
 func jarOf(file *os.File, code *model.Code) (*fieldfit.Jar, error) {

@@ -19,7 +19,7 @@ import (
 func (p *proposal) warn(warning string) {
 	p.warnings = append(p.warnings, warning)
 	conf := p.next.Code.Conf
-	setStrings(conf, config.GustStateWarnings, append(conf.Strings(config.GustStateWarnings), warning))
+	conf.SetStrings(config.GustStateWarnings, append(conf.Strings(config.GustStateWarnings), warning))
 }
 
 // noteEmptyFields warns of the fields that are new, and of those that the new version empties.

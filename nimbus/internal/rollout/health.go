@@ -170,7 +170,13 @@ func tupleTrouble(spouts stats.Sum) trouble {
 }
 
 // settle stores the verdict on the running version.
-func (d *driver) settle(ctx context.Context, t *model.Topology, v *model.Versions, status update.Status, why string) error {
+func (d *driver) settle(ctx context.Context, t *model.Topology, v *model.Versions, status update.Status, why string) (err error) {
+	keepsCopies := slices.ContainsFunc(v.List, func(x model.Version) bool { return len(x.Prior) > 0 })
+	defer func() {
+		if err == nil && status == update.Running && keepsCopies {
+			d.removePrior(ctx, t)
+		}
+	}()
 	return d.change(t.ID, v, func(*model.Topology) error {
 		next := v.Clone()
 		x := next.Current()

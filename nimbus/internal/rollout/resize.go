@@ -49,7 +49,7 @@ func (c *Controller) resize(ctx context.Context, t *model.Topology, v *model.Ver
 	if err != nil {
 		return update.Plan{}, err
 	}
-	s, err := c.Intake.Readmit(ctx, t, code)
+	s, err := c.Intake.Readmit(ctx, t, code, update.Reverted) // Its code fits the states, since it is the running one.
 	if err != nil {
 		return update.Plan{}, err
 	}

@@ -31,7 +31,7 @@ func (multiSiteTopologySteps) readmit(ctx context.Context, c *Controller, r rest
 	code := r.code
 	code.Conf[config.GustStateTakeStale] = false // That was a decision about the states of its own time.
 	original := maps.Clone(code.Conf)
-	if s, err := c.Intake.Readmit(ctx, t, code); err == nil && renamesInPlace(t, s.State, r.renamed) {
+	if s, err := c.Intake.Readmit(ctx, t, code, r.kind); err == nil && renamesInPlace(t, s.State, r.renamed) {
 		return s, nil
 	}
 	code.Conf = original
@@ -52,7 +52,7 @@ func (multiSiteTopologySteps) readmit(ctx context.Context, c *Controller, r rest
 	if err != nil {
 		return nil, err
 	}
-	return c.Intake.Readmit(ctx, t, code)
+	return c.Intake.Readmit(ctx, t, code, r.kind)
 }
 
 // renamesInPlace reports whether each component that gets another name in next stays in its site.

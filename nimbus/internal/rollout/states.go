@@ -63,6 +63,9 @@ func (c *Controller) checkStates(ctx context.Context, p *proposal, discards disc
 	warnings := next.Code.Conf.Strings(config.GustStateWarnings)
 	missing := slices.DeleteFunc(missingComponents(t.Code, next.Code), func(id string) bool { return p.version.Renamed[id] != "" })
 	for _, id := range p.removed {
+		if givesUpState(p, id) {
+			continue
+		}
 		if next.TaskCount(id) > 0 {
 			return fmt.Errorf("the component %q is declared as removed, but the new version has it", id)
 		} else if !slices.Contains(missing, id) && !isFieldOf(next.Code, id) {
@@ -77,6 +80,18 @@ func (c *Controller) checkStates(ctx context.Context, p *proposal, discards disc
 	p.warnings = slices.Concat(warnings, ofDiscards)
 	p.version.Discards = deleted
 	return nil
+}
+
+// givesUpState reports whether a proposal has a bolt that does not continue all its state.
+func givesUpState(p *proposal, bolt string) bool {
+	if p.next.IsDataflow() || p.next.Code.User.Bolts[bolt] == nil {
+		return false
+	}
+	old := p.running.Code.Bases[bolt]
+	next := p.next.Code.Bases[bolt]
+	leavesFields := old.Fields != nil && next.Fields == nil
+	hadTrident := p.running.Code.Conf.Bool(config.GustStateTrident, false)
+	return leavesFields || hadTrident || next.Provider != old.Provider || slices.Contains(p.submission.Emptied, bolt)
 }
 
 // userComponents returns the sorted ids of the spouts and bolts that the user has declared, or the names of a dataflow's operators.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/rescale"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -69,6 +70,8 @@ type proposal struct {
 	submission    *model.Submission
 	version       *model.Version
 	warnings      []string
+	// unfit has the bolts of which the version deletes kept fields, by their present names.
+	unfit []string
 }
 
 // restoration is the code of an earlier version, of which a rollback makes a copy.
@@ -79,6 +82,8 @@ type restoration struct {
 	code    *model.Code
 	// renamed has the names in code of the components that have other ones in running.
 	renamed map[string]string
+	// kind is that of the order, or Reverted for any rollback that brings the earlier states back.
+	kind update.Kind
 }
 
 // oneSite has the steps that all jobs without other sites share.

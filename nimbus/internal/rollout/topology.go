@@ -23,18 +23,23 @@ func (topologySteps) admit(ctx context.Context, c *Controller, s Submit, _ confi
 }
 
 func (topologySteps) readmit(ctx context.Context, c *Controller, r restoration) (*model.Submission, error) {
-	return c.Intake.Readmit(ctx, r.running, r.code)
+	return c.Intake.Readmit(ctx, r.running, r.code, r.kind)
 }
 
 func (topologySteps) check(ctx context.Context, c *Controller, p *proposal) error {
 	if err := c.checkContent(ctx, p, discardedComponents); err != nil {
 		return err
 	}
+	p.notePrior()
 	return c.checkRescale(ctx, p, conversionOf(p.next, p.version))
 }
 
-// discardedComponents is the discardRule of topologies.
+// discardedComponents is the discardRule of topologies. Package continuity has judged the states in this site, which an update within one site
+// does not abandon, because it keeps copies.
 func discardedComponents(p *proposal, missing []string, stateful statefulFunc) (abandoned []string, _ error) {
+	if p.running.MultiSite == nil {
+		return nil, nil
+	}
 	keyed := func(id string) bool { return stateful(p.running, id) || keyedInAnySite(p.running, id) }
 	for _, id := range missing {
 		if p.kind == update.Updated && keyed(id) && !slices.Contains(p.removed, id) {
@@ -60,12 +65,8 @@ func (c *Controller) checkRescale(ctx context.Context, p *proposal, o rescale.Op
 	if err != nil || len(changes) == 0 {
 		return err
 	}
-	doubts, err := rescale.Check(ctx, c.States, o)
-	if err != nil {
+	if err := rescale.Check(ctx, c.States, o); err != nil {
 		return fmt.Errorf("%w; see docs/operate/updating.md", err)
-	}
-	for _, doubt := range doubts[:min(len(doubts), maxChanges)] {
-		p.version.Changes = append(p.version.Changes, fmt.Sprintf("%.*s", 2*maxChangeBytes, doubt))
 	}
 	return nil
 }

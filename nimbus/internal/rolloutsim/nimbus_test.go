@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/blobstore"
@@ -144,7 +145,7 @@ func (o others) Recent(ctx context.Context, t *model.Topology, _ time.Duration) 
 	return o.Local(ctx, t)
 }
 
-func (o others) Readmit(_ context.Context, _ *model.Topology, earlier *model.Code) (*model.Submission, error) {
+func (o others) Readmit(_ context.Context, _ *model.Topology, earlier *model.Code, _ update.Kind) (*model.Submission, error) {
 	return o.w.admit(earlier.Conf), nil
 }
 

@@ -180,22 +180,25 @@ func (s *Service) holdCut(ctx context.Context, scope relay.Scope, longer time.Du
 	return s.hold(ctx, scope, longer)
 }
 
-// addRecorded fills in the bolts, the routings and the gaps that the records name. The cut is no older than began.
+// addRecorded fills in the bolts, the routings, the bases and the gaps that the records name. The cut is no older than began.
 func (s *Service) addRecorded(ctx context.Context, scope relay.Scope, states []relay.CutState, began time.Time) error {
 	records, err := s.records(ctx, scope)
 	bolts := map[string]string{}
 	routings := map[string]string{}
+	bases := map[string]string{}
 	gaps := map[stateapi.Name][]replica.InputGap{}
 	for _, w := range records {
 		gaps[w.Def.Name] = w.WithGaps(replica.InputGap{Cause: replica.GapImported, From: began.UnixMilli()}).Gaps
 		bolts[w.Def.Component] = max(bolts[w.Def.Component], w.Bolt)
 		if w.Left == "" {
 			routings[w.Def.Component] = max(routings[w.Def.Component], w.Routing)
+			bases[w.Def.Component] = max(bases[w.Def.Component], w.Basis)
 		}
 	}
 	for i := range states {
 		states[i].Bolt = bolts[states[i].Component]
 		states[i].Routing = routings[states[i].Component]
+		states[i].Basis = bases[states[i].Component]
 		states[i].Gaps = gaps[states[i].Name]
 	}
 	return err

@@ -185,7 +185,7 @@ func (s *Service) commitLoad(ctx context.Context, scope relay.Scope, q relay.Com
 	if err := checkStates(scope, l.options, q.States); err != nil {
 		return none, err
 	}
-	decision := statestore.Load{ID: l.id, Topology: scope.Topology, Force: l.options.Force, Routings: q.Routings}
+	decision := statestore.Load{ID: l.id, Topology: scope.Topology, Force: l.options.Force, Routings: q.Routings, Bases: q.Bases}
 	decision.UsedSince = existing.usedSinceAfter(l.options)
 	decision.Gaps = existing.gapsAfter(l.options, q)
 	byNode := map[string][]stateapi.Definition{}

@@ -5,9 +5,11 @@
 package states
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/gust-stream/gust/internal/state/relay"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -34,6 +36,7 @@ func (r replaced) gapsAfter(o relay.LoadOptions, q relay.CommitRequest) map[stri
 			ofRenamed = replica.JoinGaps(ofRenamed, gaps)
 		}
 	}
+	withPriorGaps(before, after)
 	for component := range after {
 		gaps, existed := before[component]
 		switch {
@@ -46,6 +49,17 @@ func (r replaced) gapsAfter(o relay.LoadOptions, q relay.CommitRequest) map[stri
 		}
 	}
 	return after
+}
+
+// withPriorGaps gives a state that returns to its copy the gaps of that copy, and takes away those of its emptying.
+func withPriorGaps(before, after map[string][]replica.InputGap) {
+	wasEmptied := func(g replica.InputGap) bool { return g.Cause == replica.GapDropped || g.Cause == replica.GapEmptied }
+	for component, gaps := range maps.Clone(before) {
+		_, original, isPrior := stateapi.ParsePrior(component)
+		if _, returns := after[original]; isPrior && returns {
+			before[original] = replica.JoinGaps(slices.DeleteFunc(before[original], wasEmptied), gaps)
+		}
+	}
 }
 
 // importedGaps returns the gaps of an imported state, from those in its export (relay.CutState.Gaps). The input since the export counts as

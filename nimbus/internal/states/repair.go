@@ -270,5 +270,8 @@ func (s *Service) acceptGaps(ctx context.Context, asked relay.Scope, q inspect.S
 	if err = cmp.Or(err, refuseHost(q)); err != nil {
 		return 0, err
 	}
-	return staterepair.AcceptGaps(ctx, s.Cluster, picker(scope, q))
+	waiting := s.Replication.AcceptEmpty(picker(scope, q))
+	halts, haltsErr := s.acceptHalts(ctx, scope, q)
+	gaps, err := staterepair.AcceptGaps(ctx, s.Cluster, picker(scope, q))
+	return waiting + halts + gaps, cmp.Or(haltsErr, err)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/internal/state/inspect"
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -49,6 +50,9 @@ type Deps struct {
 	Cluster     *cluster.State
 	Leader      Leader
 	Replication Replication
+	Halts       Halts
+	// ClusterFor returns the cluster state as it creates znodes that a topology's workers can read.
+	ClusterFor func(topologies ...*model.Topology) *cluster.State
 	// Sites and Gateway may be nil in a cluster that is not a site.
 	Sites   Sites
 	Gateway Gateway
@@ -83,11 +87,17 @@ type Leader interface {
 
 // Replication is what this package needs from package replication.
 type Replication interface {
+	AcceptEmpty(picks func(stateapi.Name) bool) int
 	AwaitSurvey(ctx context.Context) error
 	CheckUserOf(ctx context.Context, home, name, user string) error
 	ClaimNameOf(ctx context.Context, home, name, user string) error
 	CommitLoad(ctx context.Context, load statestore.Load) error
 	Need(topology, owner string)
+}
+
+// Halts is what this package needs from package statistics.
+type Halts interface {
+	Halts(ctx context.Context, t *model.Topology) ([]problems.Halt, error)
 }
 
 // Service answers and relays requests about keyed states. It is safe for concurrent use.

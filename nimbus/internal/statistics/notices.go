@@ -93,7 +93,7 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 			if !is {
 				notice, is = fieldstate.NoticeWithin(e.Error)
 			}
-			if is && !hasSubject[subjectOf(notice)] {
+			if is && notice.Kind != fieldstate.Halted && !hasSubject[subjectOf(notice)] {
 				hasSubject[subjectOf(notice)] = true
 				notices = append(notices, problems.FieldNotice{
 					Component: component, Text: notice.Text, Time: time.Unix(int64(e.ErrorTimeSecs), 0),
@@ -103,6 +103,35 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 		}
 	}
 	return notices, nil
+}
+
+// Halts returns the reasons for which tasks in this site wait for an operator. Each ends with its worker's session, or when its flag is set.
+func (st *Cache) Halts(ctx context.Context, t *model.Topology) (halts []problems.Halt, _ error) {
+	if !t.Code.Conf.Bool(config.GustStateTrident, false) && !kafkaspout.FeedsState(t.Code.Conf, t.Code.User) {
+		return nil, nil
+	}
+	faulty, err := st.Store.Faulty(ctx, t.ID)
+	if err != nil && !apierr.Damaged(ctx, err) {
+		return nil, err
+	}
+	for _, component := range slices.Sorted(maps.Keys(faulty)) {
+		if t.TaskCount(component) == 0 {
+			continue
+		}
+		reported, err := st.Store.Errors(ctx, t.ID, component)
+		if err != nil && !apierr.Damaged(ctx, err) {
+			return nil, err
+		}
+		for _, e := range reported {
+			notice, _ := fieldstate.ParseNotice(e.Error)
+			flag, text, _ := strings.Cut(notice.Text, " ")
+			isListed := slices.ContainsFunc(halts, func(h problems.Halt) bool { return h.Flag == flag })
+			if notice.Kind == fieldstate.Halted && !faulty[kafkaspout.FlagPrefix+flag] && !isListed {
+				halts = append(halts, problems.Halt{Component: component, Flag: flag, Text: text})
+			}
+		}
+	}
+	return halts, nil
 }
 
 // FastPathNotices returns the notices of this site's workers that have turned their fast path off. Each ends with its worker's session.

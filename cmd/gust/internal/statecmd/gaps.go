@@ -23,12 +23,15 @@ func newStateAccept() *cobra.Command {
 	filter := stateFilter{}
 	cmd := &cobra.Command{
 		Use:   "accept TOPOLOGY",
-		Short: "Accept the gaps in a topology's keyed states",
+		Short: "Accept the gaps in a topology's keyed states, and let its halted tasks go on",
 		Long: `A gap is a period whose acked input a state may lack, as after the loss of its last copy. "gust state
 ls" and the problem state-gap show each gap. This command ends those reports, and changes no data.
 Use it if you have read the input again, or can do without it.
 
-The gap of a state that the running version leaves out has no end yet, and cannot be accepted.`,
+The gap of a state that the running version leaves out has no end yet, and cannot be accepted.
+
+A spout or a task halts if it would skip or repeat much of its input, as after its offsets have
+expired. The problem state-halted says why, and what to do first. This command lets it go on.`,
 		Example: "  gust state accept words\n  gust state accept words --component count --task 3",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,10 +51,11 @@ The gap of a state that the running version leaves out has no end yet, and canno
 			case err != nil:
 				return err
 			case count == 0:
-				return fmt.Errorf("no such keyed state of topology %s has a gap that has ended; the gap of a state that is left behind ends when a task uses it again",
+				return fmt.Errorf("no such keyed state of topology %s has a gap that has ended or a halted task; "+
+					"the gap of a state that is left behind ends when a task uses it again",
 					filter.Topology)
 			}
-			return s.Report(cmd, "accepted the gaps of "+termtext.Plural(count, "state"), map[string]int{"accepted": count})
+			return s.Report(cmd, "accepted the gaps and halts of "+termtext.Plural(count, "state"), map[string]int{"accepted": count})
 		},
 	}
 	s.RegisterWithJSON(cmd)

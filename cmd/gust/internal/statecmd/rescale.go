@@ -132,9 +132,6 @@ func (r *stateRescale) run(cmd *cobra.Command, nimbus relay.Caller) error {
 		if c.Regrouped != "" {
 			lines = append(lines, termtext.Linef("%s: %s", c.Component, c.Regrouped))
 		}
-		if c.Doubt != "" {
-			lines = append(lines, termtext.Linef("%s: %s", c.Component, c.Doubt))
-		}
 	}
 	if result.Unreplicated {
 		lines = append(lines, "a supervisor runs gust 0.3.0, so the new states have no replicas yet; gust state ls shows when they do")

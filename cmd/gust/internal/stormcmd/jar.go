@@ -210,7 +210,7 @@ func (l *JarLine) runMain(ctx context.Context, conf config.Conf, sources config.
 	}
 	submitted, err := l.runSubmitter(ctx, argv)
 	if err == nil {
-		l.warnOfSubmits(ctx, conf, sources, began, submitted)
+		l.warnOfSubmits(ctx, conf, began, submitted)
 	}
 	return err
 }

@@ -14,13 +14,12 @@ import (
 	"github.com/gust-stream/gust/cmd/gust/internal/stormcli"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/format/termtext"
-	"github.com/gust-stream/gust/internal/state/discovery"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // warnOfSubmits does not wait long for Nimbus, because a main class need not have submitted anything. names are the topologies that
 // it has logged. If it logs none, its arguments may name one.
-func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources config.Sources, since time.Time, names []string) {
+func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, since time.Time, names []string) {
 	if len(names) == 0 {
 		names = l.Args
 	}
@@ -35,22 +34,17 @@ func (l *JarLine) warnOfSubmits(ctx context.Context, conf config.Conf, sources c
 		if !slices.Contains(names, t.Name) {
 			continue
 		}
-		for _, warning := range l.warningsOf(ctx, nimbus, t, sources) {
+		for _, warning := range warningsOf(ctx, nimbus, t) {
 			termtext.PrintWarnings(os.Stderr, []string{"topology " + t.Name + ": " + warning})
 		}
 	}
 }
 
-func (l *JarLine) warningsOf(ctx context.Context, nimbus storm.Nimbus, t stormcli.Submitted, sources config.Sources) []string {
+func warningsOf(ctx context.Context, nimbus storm.Nimbus, t stormcli.Submitted) []string {
 	warnings := t.Conf.Strings(config.GustStateWarnings)
 	topo, err := nimbus.GetUserTopology(ctx, t.ID)
 	if err != nil {
 		return warnings
 	}
-	warnings = append(warnings, stormcli.ComponentWarnings(t.Conf, topo)...)
-	if t.Conf[config.GustStateFields] != nil && !l.Quiet {
-		in := discovery.Input{Conf: t.Conf, Topology: topo, Sources: sources, Jars: append([]string{l.Jar}, l.jars...)}
-		warnings = append(warnings, discovery.SpoutWarnings(ctx, in)...)
-	}
-	return warnings
+	return append(warnings, stormcli.ComponentWarnings(t.Conf, topo)...)
 }

@@ -35,7 +35,7 @@ func TestAJarIsWarnedOfTheKeysOfItsComponents(t *testing.T) {
 
 		`{"topology.message.timeout.secs": 30, "topology.tasks": 4, "topology.tick.tuple.freq.secs": 1}`: nil,
 	} {
-		if got := new(JarLine).warningsOf(t.Context(), oneBolt{conf: conf}, submitted, config.Sources{}); !slices.Equal(got, want) {
+		if got := warningsOf(t.Context(), oneBolt{conf: conf}, submitted); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", conf, got, want)
 		}
 	}

@@ -5,6 +5,7 @@
 package topologycmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -24,6 +25,8 @@ type explainedKafka struct {
 	Feeds []string `json:"feeds"`
 	// Repeats says what may count twice there.
 	Repeats string `json:"repeats"`
+	// Commits says how often the spout commits its offsets, unless it runs as on Storm.
+	Commits string `json:"commits,omitempty"`
 }
 
 // kafkaSpoutsOf returns the spouts by id. Only a worker can tell whether it recognizes a spout, so its notice decides.
@@ -35,12 +38,25 @@ func kafkaSpoutsOf(ctx context.Context, nimbus *leader.Nimbus, id string, conf c
 	flow, err := monitor.GetFlow.Ask(ctx, nimbus.NimbusClient, monitor.Query{ID: id})
 	spouts := map[string]*explainedKafka{}
 	for _, f := range feeds {
-		spouts[f.Spout] = &explainedKafka{Feeds: f.Bolts, Repeats: repeatsOf(f, flow.Problems)}
+		spouts[f.Spout] = &explainedKafka{Feeds: f.Bolts, Repeats: repeatsOf(f, flow.Problems), Commits: commitsOf(f, conf)}
 		if err != nil {
 			spouts[f.Spout].Repeats = "What may count twice is unknown, because Nimbus has not given the workers' notices: " + err.Error()
 		}
 	}
 	return spouts
+}
+
+func commitsOf(f kafkaspout.Feed, conf config.Conf) string {
+	verdict := conf.Map(config.GustKafkaPositionPrompt)[f.Spout]
+	why, _ := verdict.(string)
+	switch {
+	case f.Off:
+		return ""
+	case verdict == true:
+		return "It may commit promptly, because no bolt behind it holds acked records in memory that is not kept"
+	}
+	return "It keeps its own commit period, so a crash repeats the records since its last commit, because " +
+		cmp.Or(why, "an earlier release has admitted this version")
 }
 
 func repeatsOf(f kafkaspout.Feed, problems []monitor.Problem) string {
@@ -68,6 +84,9 @@ func printKafkaSpouts(out io.Writer, rows []explained) error {
 			continue
 		}
 		line := fmt.Sprintf("%s feeds the state of %s. %s.", row.Component, strings.Join(row.Kafka.Feeds, ", "), row.Kafka.Repeats)
+		if row.Kafka.Commits != "" {
+			line += " " + row.Kafka.Commits + "."
+		}
 		if _, err := fmt.Fprintf(out, "%s  %s\n", title, termtext.Harmless(line)); err != nil {
 			return err
 		}

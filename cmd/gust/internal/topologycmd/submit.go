@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 
 	"github.com/spf13/cobra"
 
@@ -64,8 +65,8 @@ healthy, and fails if it was refused or has been rolled back.`,
 			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
 			u.update = u.update || u.ifChanged || d.Conf.Bool(config.GustTopologyUpdate, false)
 			switch {
-			case !u.update && (len(u.settings(nil)) > 0 || u.noWait):
-				return command.Usagef("--remove, --rename, --keys, --integer-bits, --trust-keys and --no-wait need --update")
+			case !u.update && (u.keys != "" || u.integerBits != 0 || u.trustKeys || u.noWait):
+				return command.Usagef("--keys, --integer-bits, --trust-keys and --no-wait need --update")
 			case !u.update && u.dryRun:
 				return dryRun(&s, cmd, d)
 			}
@@ -112,6 +113,7 @@ func submitTopology(s *command.Settings, cmd *cobra.Command, d *submit.Topology,
 			return s.Report(cmd, "Unchanged topology: "+d.Name, map[string]any{"topology": d.Name, "unchanged": true})
 		}
 	}
+	maps.Copy(d.Conf, u.settings(d.Conf))
 	submit.AddSecret(conf, d.Conf)
 	leading, err := command.AwaitNimbus(ctx, conf, command.StoreTimeout(conf))
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"time"
 
@@ -28,7 +27,7 @@ import (
 type updateFlags struct {
 	update, dryRun, noWait bool
 	ifChanged              bool
-	remove, rename         []string
+	remove, rename, accept []string
 	// keys, integerBits and trustKeys are those of "gust state rescale".
 	keys        string
 	integerBits int64
@@ -37,15 +36,16 @@ type updateFlags struct {
 
 func (u *updateFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&u.remove, "remove", nil,
-		"a `COMPONENT` with keyed state that the new version lacks, or BOLT/FIELD for a kept field that no longer fits; "+
-			"the state of such a field or of a dataflow's operator is deleted; may be repeated")
+		"a `COMPONENT` whose keyed state the new version does not continue, or BOLT/FIELD for a kept field that no longer fits; "+
+			"a state that no longer fits or that belongs to a dataflow's operator is deleted; may be repeated")
+	cmd.Flags().StringArrayVar(&u.accept, "accept", nil, "continue the keyed state despite the `DIFFERENCE` that a refusal has named; may be repeated")
 	cmd.Flags().BoolVar(&u.noWait, "no-wait", false, "return once Nimbus has accepted the new version, without waiting until it is healthy")
 }
 
 // registerConversion adds the flags that say how an update converts keyed state.
 func (u *updateFlags) registerConversion(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&u.rename, "rename", nil, "`OLD=NEW`: a component that the update renames, and whose keyed state goes along; may be repeated")
+	flags.StringArrayVar(&u.rename, "rename", nil, "`OLD=NEW`: a component that the new version renames, and whose keyed state goes along; may be repeated")
 	flags.StringVar(&u.keys, "keys", "", "format of the keys of the states that the update rescales (default inferred from the keys)")
 	flags.Int64Var(&u.integerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers of those states (default inferred from the keys)")
 	flags.BoolVar(&u.trustKeys, "trust-keys", false, "let the update move the entries of a bolt whose tasks are too few to check its keys")
@@ -54,15 +54,11 @@ func (u *updateFlags) registerConversion(cmd *cobra.Command) {
 // settings returns the keys for which the flags stand, given the topology's conf.
 func (u *updateFlags) settings(conf config.Conf) config.Conf {
 	settings := config.Conf{}
-	for key, more := range map[string][]string{config.GustUpdateRemoved: u.remove, config.GustUpdateRenamed: u.rename} {
+	for key, more := range map[string][]string{config.GustUpdateRemoved: u.remove, config.GustUpdateRenamed: u.rename, config.GustUpdateAccepted: u.accept} {
 		if len(more) == 0 {
 			continue
 		}
-		var all []any
-		for _, entry := range slices.Concat(conf.Strings(key), more) {
-			all = append(all, entry)
-		}
-		settings[key] = all
+		settings.SetStrings(key, slices.Concat(conf.Strings(key), more))
 	}
 	if u.keys != "" {
 		settings[config.GustUpdateKeys] = u.keys
@@ -90,7 +86,6 @@ func (u *updateFlags) alreadyRuns(cmd *cobra.Command, conf config.Conf, d *submi
 
 // send submits a topology as an update.
 func (u *updateFlags) send(cmd *cobra.Command, s *command.Settings, conf config.Conf, nimbus *leader.Nimbus, d *submit.Topology, o submit.Options) error {
-	maps.Copy(d.Conf, u.settings(d.Conf))
 	r, err := submit.UpdateRequest(cmd.Context(), nimbus, d, o)
 	if err != nil {
 		return err
@@ -179,7 +174,8 @@ func NewRollback() *cobra.Command {
 that is the newest one that differs from the running version and has not failed or been rolled
 back. If an update has not replaced the running version yet, the command cancels it instead.
 
-Keyed state is not rolled back. The earlier code continues with what the later code has written.`,
+Keyed state is not rolled back. The earlier code continues with what the later code has written,
+and is refused if that does not fit it.`,
 		Example: "  gust rollback words\n  gust rollback words --to 3 --dry-run",
 		Args:    command.Usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -195,7 +191,8 @@ Keyed state is not rolled back. The earlier code continues with what the later c
 				return err
 			}
 			defer command.HangUp(nimbus)
-			plan, err := update.RollbackCall().Ask(cmd.Context(), nimbus.NimbusClient, update.Rollback{Topology: args[0], To: to, Remove: u.remove, DryRun: u.dryRun})
+			request := update.Rollback{Topology: args[0], To: to, Remove: u.remove, Accept: u.accept, DryRun: u.dryRun}
+			plan, err := update.RollbackCall().Ask(cmd.Context(), nimbus.NimbusClient, request)
 			if err != nil {
 				return versions.Explain(args[0], err)
 			}

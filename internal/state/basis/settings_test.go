@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package fieldfit_test
+package basis
 
 import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/nimbus/internal/fieldfit"
 )
 
 // instances serializes a bolt twice with the same settings, and once with other settings and within an executor.
 const instances = `package org.apache.storm.topology;
-import java.io.*; import java.time.Duration; import java.util.*; import java.util.concurrent.TimeUnit;
+import java.io.*; import java.text.SimpleDateFormat; import java.time.Duration; import java.util.*; import java.util.concurrent.TimeUnit;
 class Instances {
 	public static void main(String[] args) throws IOException {
 		for (String name : List.of("first", "same", "other")) {
@@ -32,7 +33,11 @@ class Base implements Serializable { String topic; }
 class Bolt extends Base {
 	Slots slots = new Slots(); Ranking ranking = new Ranking(); Random random = new Random(); UUID id = UUID.randomUUID();
 	long remaining; Long boxed; Duration period; TimeUnit unit; int[] sized; double unset = Double.NaN; int constant = 7;
+	List<Integer> bounds; Set<TimeUnit> units = new HashSet<>(List.of(TimeUnit.values())); double[] edges; SimpleDateFormat format, fixedFormat;
+	String dbPassword;
 	Bolt(int n) {
+		bounds = List.of(1, n); edges = new double[] {0, n}; format = new SimpleDateFormat("H".repeat(n)); fixedFormat = new SimpleDateFormat("yy");
+		dbPassword = "p" + n;
 		slots.count = n; slots.owner = this; ranking.size = n; topic = "t" + n; remaining = n; boxed = (long) n;
 		period = Duration.ofSeconds(n); unit = n > 3 ? TimeUnit.DAYS : TimeUnit.HOURS; sized = new int[n];
 	}
@@ -56,14 +61,28 @@ func TestChangedSettings(t *testing.T) {
 		}
 		return data
 	}
-	changed := fieldfit.Settings{
-		Overwritten: []string{"ranking.size"},
-		Applied:     []string{"boxed", "period", "sized", "slots.count", "topic", "unit"},
-	}
-	kept := []string{"slots.byKey", "ranking", "remaining"}
-	for name, want := range map[string]fieldfit.Settings{"same": {}, "other": changed, source: {}} {
-		if got := fieldfit.ChangedSettings(read("first"), read(name), kept); !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: got %+v, want %+v", name, got, want)
+	of := func(name string) Basis { return Basis{Fields: []string{"auto"}, Settings: settingsOf(read(name), nil)} }
+	changed := []string{"bounds", "boxed", "edges", "format", "period", "ranking.size", "remaining", "sized", "slots.count", "topic", "unit"}
+	for name, want := range map[string][]string{"same": nil, "other": changed, source: nil} {
+		var got []string
+		for _, change := range of("first").ChangedSettings(of(name)) {
+			got = append(got, change.Setting)
 		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestAKeyThatIsAddedOrRemovedIsAChange(t *testing.T) {
+	t.Parallel()
+	of := func(conf config.Conf) Basis {
+		return *Parse(Basis{Fields: []string{"auto"}, Settings: settingsOf(nil, conf)}.Text())
+	}
+	before := of(config.Conf{"my.old": true, "my.periods": int64(3), "my.password": "a", config.TopologyWorkers: int64(1)})
+	after := of(config.Conf{"my.new": int64(1), "my.periods": int64(10), "my.password": "b", config.TopologyWorkers: int64(2)})
+	want := []Change{{"conf:my.new", "unset", "1"}, {"conf:my.old", "true", "unset"}, {"conf:my.periods", "3", "10"}}
+	if diff := cmp.Diff(want, before.ChangedSettings(after)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -2,19 +2,21 @@
 
 // This file tests the commands that a refused submit suggests.
 
-package replication
+package continuity
 
 import (
 	"os/exec"
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
 func TestSuggestedCommandsKeepNamesWhole(t *testing.T) {
 	for _, name := range []string{"count", "a/b", "word count", "it's", "$HOME", "`id`", "*", "zähler", `a\b"`} {
-		text := tasksChanged(statestore.StateComponent{Topology: "my " + name, Component: name, Tasks: 4}, name, 2).Error()
+		in := Input{Next: &model.Code{Conf: config.Conf{config.TopologyName: "my " + name}}}
+		text := in.tasksChanged(&State{Name: name, Bolt: name}, 4, 2).Error()
 		_, rescale, _ := strings.Cut(text, "gust state rescale ")
 		rescale, remove, _ := strings.Cut(rescale, "; to start")
 		_, remove, _ = strings.Cut(strings.TrimSuffix(remove, "})"), "gust state rm ")
