@@ -23,8 +23,8 @@ import (
 //go:embed Words.java
 var source []byte
 
-// BuildJar compiles the topology in a directory, and returns its JAR.
-func BuildJar(ctx context.Context, dir string) (string, error) {
+// BuildJar compiles the topology in a directory, with any further source files, and returns its JAR.
+func BuildJar(ctx context.Context, dir string, sources ...string) (string, error) {
 	home, homeErr := testbed.Home()
 	kafka, kafkaErr := kafkatest.Jars()
 	classes := filepath.Join(dir, "classes")
@@ -33,6 +33,7 @@ func BuildJar(ctx context.Context, dir string) (string, error) {
 		return "", err
 	}
 	javac := exec.CommandContext(ctx, "javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-d", classes, "-cp", home+"/lib-worker/*:"+kafka+"/spout/*", file)
+	javac.Args = append(javac.Args, sources...)
 	if said, err := javac.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("compile the word count: %w\n%s", err, said)
 	}

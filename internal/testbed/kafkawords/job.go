@@ -30,8 +30,7 @@ const (
 	// WordsPerRecord is the length of each record that Feed and Fill write.
 	WordsPerRecord = 3
 
-	partitions    = 4
-	countingTasks = 2
+	partitions = 4
 	// vocabulary is the number of words in each phase.
 	vocabulary = 20
 	batchEvery = 50 * time.Millisecond
@@ -172,12 +171,17 @@ func (s Sample) Total() (sum int64) {
 }
 
 // Samples waits until each counting task has written its counts after the call, and returns them.
-func (j *Job) Samples(ctx context.Context) (samples []Sample, _ error) {
+func (j *Job) Samples(ctx context.Context) ([]Sample, error) {
+	return j.SamplesOf(ctx, "counts-0", "counts-1")
+}
+
+// SamplesOf is like Samples for the tasks that write certain files.
+func (j *Job) SamplesOf(ctx context.Context, files ...string) (samples []Sample, _ error) {
 	began := time.Now()
 	err := testbed.Await(ctx, "the counts", 100*time.Millisecond, func() (bool, error) {
 		samples = nil
-		for task := range countingTasks {
-			s, err := readSample(filepath.Join(j.Out, fmt.Sprint("counts-", task)))
+		for _, file := range files {
+			s, err := readSample(filepath.Join(j.Out, file))
 			if err != nil || !s.Time.After(began) {
 				return false, err
 			}

@@ -50,14 +50,15 @@ func startBroker(t *testing.T, properties ...string) *kafkatest.Broker {
 	return broker
 }
 
-func startWords(t *testing.T) *words {
+// startWords adds some source files to the JAR.
+func startWords(t *testing.T, sources ...string) *words {
 	t.Helper()
 	kafkatest.Need(t)
-	return startWordsOn(t, testbed.Gust(t), supervisors()...)
+	return startWordsOn(t, testbed.Gust(t), supervisors(), sources...)
 }
 
 // startWordsOn uses one binary for the daemons and the commands.
-func startWordsOn(t *testing.T, binary string, names ...string) *words {
+func startWordsOn(t *testing.T, binary string, names []string, sources ...string) *words {
 	t.Helper()
 	kafkatest.Need(t)
 	o := gustcluster.Options{
@@ -76,7 +77,7 @@ func startWordsOn(t *testing.T, binary string, names ...string) *words {
 	site := gustcluster.Prepare(t, o)
 	ctx, cancel := context.WithTimeout(t.Context(), testLimit)
 	t.Cleanup(cancel)
-	jar, err := kafkawords.BuildJar(ctx, t.TempDir())
+	jar, err := kafkawords.BuildJar(ctx, t.TempDir(), sources...)
 	testbed.Must(t, err)
 	home := testbed.Need(t, testbed.Home)
 	job := &kafkawords.Job{Name: "words", Jar: jar, Out: t.TempDir(), Broker: startBroker(t)}

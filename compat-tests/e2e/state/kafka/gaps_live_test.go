@@ -15,6 +15,7 @@ import (
 
 const (
 	drop         = "gust.state.on.change=drop"
+	leaveBehind  = "gust.update.removed=count"
 	changedField = "words.field=changed"
 )
 
@@ -53,7 +54,7 @@ func TestASubmitWithoutTheFieldsLeavesAGapThatTheAdviceFills(t *testing.T) {
 	w := startWords(t)
 	w.submit(earliest)
 	w.fill("kept")
-	w.expectSaid(w.submit(earliest, "words.unkept=yes"), "is left behind", "It then has a gap")
+	w.expectSaid(w.submit(earliest, "words.unkept=yes", leaveBehind), "is left behind", "It then has a gap")
 	w.fill("unkept")
 	w.gust("rollback", w.Name)
 	w.fill("again")
@@ -109,5 +110,5 @@ func TestAStatefulBoltRestartsWhenItsStateIsRemoved(t *testing.T) {
 	w.gust("state", "rm", w.Name, "--component", "count", "--force", "--all-machines")
 	w.fill("second")
 	w.awaitOutput("an operator removed it", "state", "ls")
-	w.expectSaid(w.submit("words.stateful=yes", "topology.state.provider=org.apache.storm.state.InMemoryKeyValueStateProvider"), "is not gust's")
+	w.expectSaid(w.submit("words.stateful=yes", leaveBehind, "topology.state.provider=org.apache.storm.state.InMemoryKeyValueStateProvider"), "is not gust's")
 }

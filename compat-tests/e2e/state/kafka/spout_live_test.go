@@ -70,7 +70,7 @@ func TestTheSpoutRecordByRecord(t *testing.T) {
 
 // TestAnOlderReleaseContinuesFromTheOffsets gives the workers of release 0.5.0 a commit with a topic's id and a finished range.
 func TestAnOlderReleaseContinuesFromTheOffsets(t *testing.T) {
-	w := startWordsOn(t, releasedapi.Binary(t, "0.5.0"), "one") // Later releases skip the range.
+	w := startWordsOn(t, releasedapi.Binary(t, "0.5.0"), []string{"one"}) // Later releases skip the range.
 	runScenarios(t, w.Broker, filepath.Join(w.Broker.Jars, "spout"), gapForRelease)
 	w.Name = "released"
 	w.submit("words.spouts=1")

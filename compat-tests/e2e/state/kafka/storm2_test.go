@@ -12,7 +12,7 @@ import (
 
 func TestCountsAreExactAfterAnUpdateOnStorm2(t *testing.T) {
 	testbed.UseStorm2(t)
-	w := startWordsOn(t, testbed.Gust(t), "one")
+	w := startWordsOn(t, testbed.Gust(t), []string{"one"})
 	stop := w.feed()
 	w.step("submit", func() { w.submit("topology.workers=1", earliest) })
 	w.step("update", func() { w.submit("topology.workers=1", latest) })

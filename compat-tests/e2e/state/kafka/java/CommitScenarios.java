@@ -114,6 +114,37 @@ final class CommitScenarios {
         expectAtLeast(Duration.ofMillis(1500), began); // At the shortest period, they take a second.
     }
 
+    static void aSpoutBeforeABoltWithABufferCommitsOnlyWhenItIsAsked() throws Exception {
+        Topic topic = new Topic(5);
+        Topic prompt = new Topic(5);
+        KafkaSpoutConfig<String, String> config = topic.config("EARLIEST").setOffsetCommitPeriodMs(3_600_000).build();
+        Run run = new Run(new KafkaSpout<>(config), "words-1-100", Map.of("gust.kafka.position.prompt", Map.of("lines", "a buffer")));
+        run.readThrough("4", value -> true);
+        Run other = prompt.submit();
+        other.readThrough("4", value -> true);
+        for (String value : Topic.numbers(0, 5)) {
+            run.spout.ack(run.open.get(value));
+            other.spout.ack(other.open.get(value));
+            commitUntil("a prompt commit", () -> prompt.committed().offset() > Long.parseLong(value), run, other);
+        }
+        Scenarios.expect(0L, topic.committed().offset());
+        run.spout.close();
+        Scenarios.expect(5L, topic.committed().offset());
+    }
+
+    /** The offsets of all these records would take a quarter of the heap. */
+    static void aLongBacklogIsCommittedBeforeItFillsTheHeap() throws Exception {
+        Topic topic = new Topic(400_000);
+        KafkaSpoutConfig<String, String> config = topic.config("EARLIEST").setProp("max.poll.records", 5000).setOffsetCommitPeriodMs(3_600_000).build();
+        Run run = new Run(new KafkaSpout<>(config), "words-1-100", Map.of("gust.kafka.position.prompt", Map.of()));
+        run.readThrough("399999");
+        Run.await("an early commit", () -> {
+            run.spout.nextTuple();
+            return topic.committed().offset() > 200_000;
+        });
+        run.spout.close();
+    }
+
     static void interceptorsOfTheNewProtocolGetNoNull() throws Exception {
         Topic topic = new Topic(5);
         COMMITS.put(topic.name, 0);

@@ -45,6 +45,7 @@ final class Run {
     /** The topology also has the other spouts, which do not run. */
     Run(IRichSpout user, String topologyId, Map<String, Object> more, Map<String, IRichSpout> others) {
         Map<String, Object> conf = new HashMap<>(Map.of("topology.name", "words", "gust.state.fields", "auto"));
+        conf.put("gust.kafka.position.prompt", Map.of("lines", true));
         conf.putAll(more);
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("lines", user);

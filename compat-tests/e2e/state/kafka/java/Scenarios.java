@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
@@ -104,7 +105,7 @@ public final class Scenarios {
         topic.start("EARLIEST", "other-1-200", AS_ON_STORM).finish("20");
         Run update = topic.update();
         expect(Topic.numbers(0, 30), update.finish("29"));
-        expectNotice(update, "another topology or program");
+        expect(true, update.notices.get(0).contains("would count all records again"));
     }
 
     static void theRangesOfAFormerStateAreIgnored() throws Exception {
@@ -215,6 +216,40 @@ public final class Scenarios {
         Topic topic = withAGap();
         topic.replaceWith(Topic.numbers(100, 140));
         expect(Topic.numbers(100, 140), topic.submit().finish("139"));
+    }
+
+    /** The new topic has more records than the old one before the spout polls again, so the broker finds no fault with the old position. */
+    static void aTopicThatIsCreatedAgainUnderARunningSpoutLosesNothing() throws Exception {
+        for (int records : List.of(10, 60)) {
+            Topic topic = new Topic(30);
+            KafkaSpoutConfig<String, String> config = topic.config("UNCOMMITTED_LATEST").setPartitionRefreshPeriodMs(100).build();
+            topic.setOffset(0, "");
+            Run run = new Run(new KafkaSpout<>(config), "words-1-100", Map.of());
+            run.readThrough("29");
+            Run.await("the commit", ((StoresPosition) run.spout)::storePosition);
+            topic.replaceWith(Topic.numbers(100, 100 + records));
+            Set<String> read = new TreeSet<>(run.readThrough("100"));
+            read.addAll(run.finish(String.valueOf(99 + records)));
+            expect(Topic.numbers(100, 100 + records), List.copyOf(read));
+        }
+    }
+
+    static void aPartitionThatAppearsIsReadFromItsBeginning() throws Exception {
+        Topic topic = new Topic(0);
+        Run run = new Run(new KafkaSpout<>(topic.config("LATEST").setPartitionRefreshPeriodMs(100).build()), "words-1-100", Map.of());
+        topic.addPartition();
+        expect(List.of("added"), run.finish("added"));
+    }
+
+    /** A spout that cannot halt, because it has no worker, reports the cause as an error. */
+    static void expiredOffsetsHaltOnlyASpoutWhoseStateHasTheirRecords() throws Exception {
+        for (boolean isNew : List.of(false, true)) {
+            Topic topic = withAGap();
+            topic.deleteOffset();
+            Map<String, Object> entry = Map.of("strategies", List.of("EARLIEST"), "since", 100, "read", List.of(isNew ? "other" : topic.name));
+            Run update = topic.start("EARLIEST", "words-2-200", Map.of("gust.kafka.position.continued", Map.of("lines", entry)));
+            expect(!isNew, update.notices.toString().contains("has lost its offsets"));
+        }
     }
 
     static void aFailedLookUpOfTheTopicsIdChangesNoPosition() throws Exception {
