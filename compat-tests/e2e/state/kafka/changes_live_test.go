@@ -61,7 +61,7 @@ func (e edits) results(words []string) map[string]int64 {
 // ordinaryChanges need no flag. All words have at least four letters.
 func ordinaryChanges(brokers string) []string {
 	return []string{
-		"fix=yes", "total=yes", "sink=archive", "counts=3", "shortest=3", "host=db2.example.com", "built=2027-01-09T12:00:00Z", "splits=3",
+		"times=yes", "fix=yes", "sink=archive", "counts=3", "shortest=3", "host=db2.example.com", "built=2027-01-09T12:00:00Z", "splits=3",
 		"spouts=2", "split=tokenize", "spout=sentences", "poll=50", "report.url=https://example.com/new", "report.password=changed",
 		"topology.message.timeout.secs=45", "topology.max.spout.pending=500", "topology.workers=2", "sink=", "strategy=UNCOMMITTED_EARLIEST",
 		"brokers=" + brokers + "," + strings.Replace(brokers, "127.0.0.1", "localhost", 1),
@@ -256,11 +256,13 @@ func TestRandomChangesGiveRightResultsOrAreRefused(t *testing.T) {
 	}{{"update", c.byUpdate}, {"rollback", c.byRollback}, {"submit", c.bySubmit}, {"import", c.byImport}} {
 		for _, harms := range []bool{true, false, true} {
 			round++
-			changes := []string{pick(ordinaryChanges(c.Broker.Plain)[:18]), pick(ordinaryChanges(c.Broker.Plain)[:18])}
-			harmful := shapingChanges(round)
-			if way.name != "rollback" { // These versions cannot get into the history without an effect on the state.
-				harmful = append(harmful, otherSources...)
+			ordinary := ordinaryChanges(c.Broker.Plain)
+			harmful := append(shapingChanges(round), otherSources...)
+			if way.name == "rollback" { // A new field and other sources cannot get into the history without an effect on the state.
+				ordinary = slices.DeleteFunc(ordinary, func(change string) bool { return change == "times=yes" })
+				harmful = shapingChanges(round)
 			}
+			changes := []string{fmt.Sprint("built=", round), pick(ordinary), pick(ordinary)}
 			if harms {
 				changes = append(changes, pick(harmful))
 			}
@@ -285,7 +287,7 @@ func TestEachShapingChangeIsRefused(t *testing.T) {
 func TestAFailedVersionLeavesTheStateAsItWas(t *testing.T) {
 	c := startChanging(t)
 	for _, choice := range []string{"gust.update.accepted=lengths/slots=-1", "gust.update.removed=lengths"} {
-		err := c.try(c.running.with("slots=-1", choice, "gust.update.deadline.secs=30"))
+		err := c.try(c.running.with("slots=-1", choice, "gust.update.healthy.secs=10", "gust.update.deadline.secs=30"))
 		if err == nil || !strings.Contains(err.Error(), "the old data is kept until this version is healthy") {
 			t.Fatalf("the update with %s gives %v", choice, err)
 		}

@@ -44,7 +44,7 @@ public final class Changing {
         String split = edits.get("split");
         builder.setSpout(spout, new KafkaSpout<>(source), number(edits, "spouts"));
         builder.setBolt(split, edits.containsKey("fix") ? new FixedSplit() : new Split(), number(edits, "splits")).shuffleGrouping(spout);
-        builder.setBolt(edits.get("count"), edits.containsKey("total") ? new CountWithTotal(edits) : new Count(edits), number(edits, "counts"))
+        builder.setBolt(edits.get("count"), edits.containsKey("times") ? new CountWithTimes(edits) : new Count(edits), number(edits, "counts"))
                 .fieldsGrouping(split, new Fields("word")).addConfiguration(Config.TOPOLOGY_TICK_TUPLE_FREQ_SECS, 1);
         builder.setBolt("lengths", new Lengths(edits)).globalGrouping(split).addConfiguration(Config.TOPOLOGY_TICK_TUPLE_FREQ_SECS, 1);
         if (edits.containsKey("sink")) {
@@ -118,19 +118,24 @@ public final class Changing {
         public void declareOutputFields(OutputFieldsDeclarer declarer) {}
     }
 
-    static final class CountWithTotal extends Count {
-        private long total;
+    static final class CountWithTimes extends Count {
+        private final Map<String, Long> lastSeen = new HashMap<>();
 
-        CountWithTotal(Map<String, String> edits) {
+        CountWithTimes(Map<String, String> edits) {
             super(edits);
         }
 
         @Override
         public void execute(Tuple tuple, BasicOutputCollector collector) {
-            if (++total > Integer.MAX_VALUE) {
-                throw new IllegalStateException("too many tuples");
+            if (!TupleUtils.isTick(tuple) && lastSeen.put(tuple.getString(0), System.currentTimeMillis()) == null) {
+                collector.emit(new Values(tuple.getString(0)));
             }
             super.execute(tuple, collector);
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {
+            declarer.declare(new Fields("novelty"));
         }
     }
 
