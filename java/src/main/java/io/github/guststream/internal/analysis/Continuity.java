@@ -4,6 +4,9 @@ package io.github.guststream.internal.analysis;
 
 import io.github.guststream.internal.analysis.Flow.Edge;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Answers what Nimbus asks about a component before it lets a topology continue kept state. Code that cannot be followed gets the safe answer. */
 final class Continuity {
@@ -47,10 +50,38 @@ final class Continuity {
         if (flows == null) {
             return List.of();
         }
-        List<Flow> writes = named.stream().flatMap(path -> analysis.declarationsOf(path).stream()).map(flows::writes).toList();
         return named.stream().flatMap(path -> analysis.field(path).traits().needs().stream()).distinct()
                 .filter(need -> named.stream().noneMatch(path -> (need + ".").startsWith(path + ".") || path.startsWith(need + ".")))
-                .filter(need -> writes.stream().anyMatch(flows.influenceOf(analysis.declarationOfChanged(need), need.split("\\.")[0], true)::contains)).toList();
+                .filter(need -> named.stream().anyMatch(path -> dependsOn(path, need))).toList();
+    }
+
+    private boolean dependsOn(String path, String need) {
+        Member needed = analysis.declarationOfChanged(need);
+        Set<Flow> influence = flows.influenceOf(needed, outerOf(need), true);
+        Set<Flow> holders = Stream.of(path, need).flatMap(each -> flows.placesOf(outerOf(each))).collect(Collectors.toSet());
+        Set<Flow> direct = flows.reads(needed).reach(Edge.CONTROL, holders, Budget.unlimited());
+        return analysis.declarationsOf(path).stream().anyMatch(field -> influence.contains(flows.writes(field)) && changesWithin(field, direct));
+    }
+
+    private static String outerOf(String path) {
+        return path.split("\\.")[0];
+    }
+
+    /** The flows take it for a change of an object if it is put into a new one, as a report or an emit does. A refusal needs a real change. */
+    private boolean changesWithin(Member field, Set<Flow> influence) {
+        Trace trace = flows.trace;
+        if (field.type().startsWith("[") || trace.storesInto(field).anyMatch(store -> !store.initializes())) {
+            return true;
+        }
+        Set<Flow> copies = trace.exits.stream().filter(exit -> exit.site().target().isConstructor()).map(exit -> exit.site().operands().get(0).changes)
+                .collect(Collectors.toSet());
+        Set<Flow> parts = flows.reads(field).reach(Edge.DATA, copies, Budget.unlimited());
+        boolean assigns = trace.stores.stream().filter(store -> !store.initializes() && parts.contains(store.holder().content))
+                .anyMatch(store -> influence.contains(flows.writes(store.field())));
+        return assigns || trace.exits.stream().map(Trace.Exit::site)
+                .filter(site -> Containers.changes(site.target()) && !site.operands().isEmpty() && parts.contains(site.operands().get(0).content))
+                .filter(site -> !KnownMethods.isFlat(site.target()) || site.target().owner().equals(field.type()))
+                .anyMatch(site -> influence.contains(site.control()) || site.operands().stream().anyMatch(operand -> influence.contains(operand.content)));
     }
 
     /** Returns what a spout certainly emits again after a restart, or null. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -72,6 +73,12 @@ class ContinuityTest {
                     assertEquals(List.of("any"), new Continuity(analysis).lacking(List.of("lowest")));
                     assertEquals(List.of(), new Continuity(analysis).lacking(List.of("lowest", "any")));
                 });
+        String members = "Map<String, List<Long>> all = new HashMap<>(); boolean later;";
+        String add = "all.computeIfAbsent(k, x -> new ArrayList<>()).add(1L);";
+        Map<String, Boolean> uses = Map.of("all.forEach((key, list) -> out.emit(new Values(key, list)));", false, "all.clear();", true,
+                "List<String> keys = new ArrayList<>(all.keySet()); keys.sort(null); out.emit(new Values(keys));", false, "all.get(k).add(2L);", true);
+        uses.forEach((use, lacks) -> bolts.add("Flagged" + Math.abs(use.hashCode()), members, "", add + " if (!later) { " + use + " } later = true;",
+                analysis -> assertEquals(lacks ? List.of("later") : List.of(), new Continuity(analysis).lacking(List.of("all")), use)));
         return bolts.tests(dir);
     }
 
