@@ -58,11 +58,15 @@ func TestTridentStateIsExact(t *testing.T) {
 	r.name, r.out = "imported", t.TempDir()
 	r.gust("state", "import", r.name, export)
 	r.start("topology.workers=1", onePartition, "transactional.zookeeper.root=/elsewhere")
+	r.await("the halt", func() bool { return strings.Contains(r.gust("topology", r.name), "txids went back") })
+	if _, surpluses = r.totals(); len(surpluses) > 0 {
+		t.Fatalf("the halted state has given counts that differ from the txids by %v", surpluses)
+	}
+	r.gust("state", "accept", r.name)
 	r.awaitBatches()
 	if _, surpluses = r.totals(); slices.Min(surpluses) < last-1 || slices.Max(surpluses) > last { // The last batch may not have been committed.
 		t.Errorf("%d batches were exported, and the counts go on from %v", last, surpluses)
 	}
-	r.await("the restart to be reported", func() bool { return strings.Contains(r.storm("get-errors", r.name), "txids went back") })
 }
 
 // submit sets a message timeout beyond the test's own, so that only early replay gets a batch going again.

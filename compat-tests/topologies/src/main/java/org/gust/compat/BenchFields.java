@@ -26,6 +26,8 @@ public final class BenchFields {
         List<String> given = List.of(args);
         if (given.contains("bench.keep=true")) {
             job.conf.put("gust.state.fields", Map.of("count", List.of("counts")));
+            // These fields only pace a measurement.
+            job.conf.put("gust.update.accepted", List.of("count/keys.added", "count/added", "count/measured", "count/restsUntil", "count/cpuBefore"));
         }
         TopologyBuilder builder = new TopologyBuilder();
         builder.setSpout("spout", new RateSpout());
