@@ -349,7 +349,7 @@ func TestTheAdviceOfRefusalsAboutStateWorks(t *testing.T) {
 		a.awaitRepair("CRITICAL")
 	}
 	accept(submit("sink", "2"))
-	refusal(`leave it behind with --remove "sink"`, submit("other", "2"))
+	refusal("leave it behind with --remove sink", submit("other", "2"))
 	accept(submit("other", "2", "--remove", "sink"))
 	text := refusal("which has keyed state from an earlier version", submit("sink", "2", "--rename", "other=sink"))
 	a.followText(text, "gust state rm")

@@ -126,7 +126,7 @@ func TestARolledBackRemovalOfTheBoltLeavesAGap(t *testing.T) {
 		return strings.Contains(shown, "has a gap")
 	})
 
-	if out := c.run("state", "accept", name); !strings.Contains(out, "accepted the gaps of 3 states") {
+	if out := c.run("state", "accept", name); !strings.Contains(out, "accepted the gaps and halts of 3 states") {
 		t.Errorf("the command says: %s", out)
 	}
 	c.submit(3, false)
@@ -144,7 +144,7 @@ func TestARolledBackRemovalOfTheBoltLeavesAGap(t *testing.T) {
 func TestAnInactiveVersionWithoutTheBoltLeavesNoGap(t *testing.T) {
 	c := started(t, "")
 	c.Kill(name)
-	c.Must(c.Submit(name, map[string]string{"WITHOUT": "yes", "ACKED": c.acked}, "--inactive"))
+	c.Must(c.Submit(name, map[string]string{"WITHOUT": "yes", "ACKED": c.acked}, "--inactive", "--remove", "keep"))
 	c.Await("its workers", func() bool { return len(c.WorkersNamed(name)) > 0 })
 	c.Kill(name)
 	c.submit(2, false)
