@@ -32,7 +32,7 @@ class Bytes:
 
 class JSON:
     """Keys and values are JSON: strings, numbers, booleans, None, lists, dicts with string keys. A key may be a tuple. Values may also
-    hold the containers that the module tagged knows.
+    hold the containers that the module tagged lists, and any other type is refused.
 
     Two keys are the same if their JSON is: 1 and "1" are two keys, and so are 1 and 1.0. NaN and infinities are refused.
     """
@@ -44,7 +44,10 @@ class JSON:
         self._encode_value = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False).encode
 
     def key(self, key):
-        return (encode_basestring(key) if type(key) is str else self._encode(key)).encode()
+        if type(key) is str:
+            return encode_basestring(key).encode()
+        tagged.check_key(key)
+        return self._encode(key).encode()
 
     def value(self, value):
         if type(value) is int:
