@@ -344,6 +344,9 @@ keys:
   - key: gust.kafka.position.continued
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
     doc: Nimbus lists in a topology's conf the first-poll strategies with which each Kafka spout continues from its committed offsets. Do not set it.
+  - key: gust.state.stable.hash
+    checks: [{is: IsStringOrStringList}]
+    doc: Nimbus lists in a topology's conf the bolts whose fields groupings use a hash that is the same in every JVM. Do not set it.
   - key: gust.kafka.position.prompt
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Object}]
     doc: Nimbus notes in a topology's conf whether each Kafka spout commits its offsets promptly, or why not. Do not set it.

@@ -140,7 +140,7 @@ func TestFieldsThatCannotBeDivided(t *testing.T) {
 		"none of its stored fields": {"\xff\x00": catalog, "\x02\x81b": ""},
 		"the record ff01":           {"\xff\x00": catalog, "\xff\x01": ""},
 		`in its field counts, the key "a" is on task 1`: {"\xff\x00": catalog, "\x01\x81a": ""},
-		"only Java can compute":                         {"\xff\x00": catalog, "\x01\x0c\x81E\x81A": ""},
+		"only Java can compute":                         {"\xff\x00": catalog, "\x01\x17\x81E\x81A": ""},
 	} {
 		_, _, err := divide(t, &records{encoder: fieldstate.Encoder}, tables{{"\xff\x00": catalog}, second}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {

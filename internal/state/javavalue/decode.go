@@ -126,7 +126,12 @@ func (d *decoder) tagged() any {
 	switch tag := d.fixed(1); tag {
 	case tagEnum, tagConstant:
 		class := d.name()
-		return simple(class, class+"."+d.name())
+		name := d.name()
+		constant := simple(class, class+"."+name)
+		if tag == tagEnum {
+			constant.enum = name
+		}
+		return constant
 	case tagMark:
 		return marked(d.fixed(8))
 	case tagSkipped:

@@ -9,8 +9,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"math/big"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/format/javahash"
 )
 
 // Grouped decodes a key into a tuple's value that has the key's hash code. It fails for the keys whose hash codes only Java can compute.
@@ -45,6 +48,9 @@ func groupedElement(value any) (any, error) {
 	n, ok := value.(*Node)
 	if !ok {
 		return value, nil
+	}
+	if n.enum != "" { // Java's class EnumTwins has the same.
+		return max(1, javahash.Of(n.enum)&math.MaxInt32), nil
 	}
 	text := ""
 	if n.Kind == Simple && len(n.Items) == 1 {

@@ -63,6 +63,8 @@ type Node struct {
 	Keys, Items []any
 	// Partial is set if decoding has ended within this node.
 	Partial bool
+	// enum is the name of an enum's constant, or is empty.
+	enum string
 }
 
 // Classes is a state's table of classes. It has the name and then the fields of each class, by its id.

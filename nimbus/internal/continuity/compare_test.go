@@ -186,3 +186,19 @@ func TestASpoutCommitsPromptlyUnlessABoltHoldsAckedInput(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyABoltWithKeptStateGetsTheStableHash(t *testing.T) {
+	t.Parallel()
+	stateless := inputOf(t, "count", nil)
+	stateless.Report.Components["count"].Fields = nil
+	unanalysed := inputOf(t, "count", nil)
+	unanalysed.Report = nil
+	for i, c := range []struct {
+		in   Input
+		want string
+	}{{inputOf(t, "count", nil), "[count]"}, {unanalysed, "[count]"}, {stateless, "[]"}, {inputOf(t, "count", config.Conf{config.GustStateFields: nil}), "[]"}} {
+		if got := fmt.Sprint(c.in.StableHash()); got != c.want {
+			t.Errorf("case %d gives %s, want %s", i, got, c.want)
+		}
+	}
+}

@@ -182,17 +182,13 @@ func (in Input) lackingFields() (found []difference) {
 }
 
 func (in Input) replayingSpouts() (found []difference) {
-	keepsFields := func(bolt string) bool {
-		c := in.analysed(bolt)
-		return c != nil && slices.ContainsFunc(c.Fields, func(f discovery.Field) bool { return f.Kept })
-	}
 	for _, spout := range slices.Sorted(maps.Keys(in.Next.User.Spouts)) {
 		c := in.analysed(spout)
 		if c == nil || c.Replays == "" || in.Admitted {
 			continue
 		}
 		bolts := kafkaspout.Downstream(in.Next.User, spout)
-		if i := slices.IndexFunc(bolts, keepsFields); i >= 0 {
+		if i := slices.IndexFunc(bolts, in.keepsFields); i >= 0 {
 			found = append(found, difference{
 				name: spout + "/replay", remedy: "let the spout store its position or keep no fields behind it",
 				what: fmt.Sprintf("the spout %.200q reads %s from its start after each restart, so the kept fields of %.200q would count it all again",

@@ -82,6 +82,9 @@ func (rc *Controller) compare(ctx context.Context, c *model.Code, known []states
 	if asksOfCommits {
 		c.Conf[config.GustKafkaPositionPrompt] = in.PromptCommits()
 	}
+	if bolts := in.StableHash(); len(bolts) > 0 && (!a.Admitted || c.Conf[config.GustStateStableHash] == nil) {
+		c.Conf.SetStrings(config.GustStateStableHash, bolts)
+	}
 	if asksOfFields {
 		v.Warnings = append(v.Warnings, in.Report.SpoutWarnings()...)
 	}

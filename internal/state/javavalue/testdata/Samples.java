@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.StableHash;
 import io.github.guststream.internal.codec.PreparedObjects;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -100,7 +101,7 @@ public final class Samples {
             print("key", key, "'" + key + "'");
         }
         print("key", new Date(1001), "'1970-01-01T00:00:01.001Z'");
-        print("key", DayOfWeek.MONDAY, "'java.time.DayOfWeek.MONDAY'");
+        print(String.valueOf(List.of(StableHash.standIn(DayOfWeek.MONDAY)).hashCode()), DayOfWeek.MONDAY, "'java.time.DayOfWeek.MONDAY'");
     }
 
     private static void values() {

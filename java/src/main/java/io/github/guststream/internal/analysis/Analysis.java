@@ -74,7 +74,9 @@ public final class Analysis {
         setUps = new SetUps(heap, reached);
         storedTypes = new StoredTypes(heap);
         tools = new StatefulUtilities(heap);
-        shared = data(List.of(heap.statics), List.of(bolt));
+        // A scoped value gives an object only to the call that has bound it.
+        Stream<Instance> scoped = heap.statics.knownFields().flatMap(field -> field.objects.stream()).filter(object -> object.is("java/lang/ScopedValue"));
+        shared = data(List.of(heap.statics), Stream.concat(Stream.of(bolt), scoped).toList());
     }
 
     /**

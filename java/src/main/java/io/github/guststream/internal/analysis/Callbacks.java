@@ -80,8 +80,19 @@ final class Callbacks {
             sink.passed().flowTo(content);
             arguments.add(sink);
         }
+        for (String parameter : classes.methods(type).flatMap(method -> method.member.parameters().stream()).distinct().filter(this::isOpaque).toList()) {
+            Instance sink = call.create(parameter);
+            sink.elements().flowTo(content);
+            arguments.add(sink);
+        }
         classes.methods(type).filter(method -> isFunction ? Modifier.isAbstract(method.access) : isOverridden(object.type, method.member))
                 .forEach(method -> callWith(call, object, method.member, arguments, content));
+    }
+
+    /** Reports whether the objects of a type may keep what they get or pass it on, as a Gatherer, its Downstream and a ScopedValue do. */
+    boolean isOpaque(String type) {
+        boolean isData = type.startsWith("java/") && !type.equals(Classes.OBJECT) && !classes.isValue(type) && classes.role(type) == Role.DATA;
+        return isData && function(type) == null && !classes.is(type, "java/lang/Iterable") && !classes.is(type, Containers.MAP);
     }
 
     private void callWith(Call call, Instance object, Member method, Node arguments, Node result) {

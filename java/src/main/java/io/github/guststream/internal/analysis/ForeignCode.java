@@ -132,6 +132,8 @@ final class ForeignCode {
         boolean hasFunction = method.parameters().stream().anyMatch(FUNCTIONS.asMatchPredicate());
         if (role == Role.THREAD && method.owner().matches(".*(Future|FutureTask|Stage|ExecutorService)")) {
             unknown.call(call, receiver, Phase.THREAD);
+        } else if (role == Role.DATA && movesReferences(method)) {
+            unknown.call(call, receiver, call.phase());
         } else if (hasFunction && role != Role.THREAD) {
             unknown.call(call, null, call.phase());
         } else {
@@ -142,6 +144,13 @@ final class ForeignCode {
                 }
             }
         }
+    }
+
+    /** Reports whether a method may keep an object of any class, or return one that it has kept. Reflection has rules of its own. */
+    private boolean movesReferences(Member method) {
+        boolean isGeneric = method.type().equals(Classes.OBJECT) || method.parameters().contains(Classes.OBJECT);
+        boolean isKnown = classes.isValue(method.owner()) || READERS.matcher(method.owner()).matches() || REFLECTIVE.matcher(method.owner()).matches();
+        return isGeneric && !isKnown && !method.name().matches("equals|identityHashCode");
     }
 
     /** An object that is constructed around another changes that one whenever it is used, as a Formatter does. */

@@ -209,7 +209,10 @@ final class MapStorage {
                 .filter(part -> !escapes.isPlain(part)).map(part -> part.type.replace('/', '.'));
         // The finding of a shared map has no pin, so the worker must recognize these collections itself.
         List<String> named = (unstable == null ? distinct : Stream.concat(distinct, PlainData.sortedOrHashedClasses())).toList();
-        return new Traits(Set.of(), List.of(), List.of(), named, List.of())
+        List<String> changing = values.stream().filter(part -> part.changedLater || part.advanced || part.unseenMethod != null || part.exposedTo != null)
+                .map(part -> part.type.startsWith("[") || classes.find(part.type) != null ? part.type : Classes.OBJECT).distinct()
+                .map(type -> type.replace('/', '.')).toList();
+        return new Traits(Set.of(), List.of(), List.of(), named, changing, List.of())
                 .andIf(owner.isAssigned(name, Phase.EXECUTE), Traits.Flag.ASSIGNED)
                 .andIf(escapes.isWatched(node), Traits.Flag.SIZE_WATCHED)
                 .andIf(hasCompoundEntries(), Traits.Flag.COMPOUND_ENTRIES)

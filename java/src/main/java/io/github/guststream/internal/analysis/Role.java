@@ -11,7 +11,7 @@ enum Role {
     COLLECTOR("a collector", "org/apache/storm/(task/IErrorReporter|.*Collector)"),
     CONTEXT("the topology's context", "org/apache/storm/task/(GeneralTopology|IMetrics)Context"),
     KEYED_STATE("Storm's keyed state", "org/apache/storm/state/State"),
-    THREAD("a thread", "java/lang/(Thread|Process)|java/util/(Timer|concurrent/(Executor|Future|CompletionStage))"),
+    THREAD("a thread", "java/lang/(Thread(\\$Builder)?|Process)|java/util/(Timer|concurrent/(Executor|Future|CompletionStage))"),
     LOGGER(null, "(org/slf4j|org/apache/log4j|org/apache/(commons/)?logging|java/util/logging)/.*"),
     CACHE("a cache whose serial form omits its entries", ".*/(common|caffeine)/cache/(Cache|AsyncCache|CacheBuilder|Caffeine)"),
     /** Metrics, parsers, formatters, locks and random numbers change when they are used, but a new one is as good as the old one. */

@@ -13,10 +13,11 @@ import java.util.stream.Stream;
  *
  * @param comparedTypes the classes of strings, numbers or dates in the field that the bolt may compare with ==
  * @param namedTypes the classes whose objects the bolt can tell from copies, so that only an object from a source may leave the heap
+ * @param changingTypes the classes of the objects in a map's values that may change
  * @param needs the paths of the fields without which a restore of this one is inexact
  */
-public record Traits(Set<Flag> flags, List<Source> sources, List<String> comparedTypes, List<String> namedTypes, List<String> needs)
-        implements Serializable {
+public record Traits(Set<Flag> flags, List<Source> sources, List<String> comparedTypes, List<String> namedTypes, List<String> changingTypes,
+        List<String> needs) implements Serializable {
     public static final Traits NONE = of();
 
     /** The facts that are either true or false. */
@@ -43,21 +44,21 @@ public record Traits(Set<Flag> flags, List<Source> sources, List<String> compare
 
     /** Returns the traits that consist of some flags. */
     public static Traits of(Flag... flags) {
-        return new Traits(Set.of(flags), List.of(), List.of(), List.of(), List.of());
+        return new Traits(Set.of(flags), List.of(), List.of(), List.of(), List.of(), List.of());
     }
 
     /** Returns the traits that consist of some sources and compared classes. */
     public static Traits of(List<Source> sources, List<String> comparedTypes) {
-        return new Traits(Set.of(), sources, comparedTypes, List.of(), List.of());
+        return new Traits(Set.of(), sources, comparedTypes, List.of(), List.of(), List.of());
     }
 
     static Traits needing(List<String> paths) {
-        return new Traits(Set.of(), List.of(), List.of(), List.of(), paths);
+        return new Traits(Set.of(), List.of(), List.of(), List.of(), List.of(), paths);
     }
 
     Traits and(Traits other) {
         return new Traits(Set.copyOf(union(flags, other.flags)), union(sources, other.sources), union(comparedTypes, other.comparedTypes),
-                union(namedTypes, other.namedTypes), union(needs, other.needs));
+                union(namedTypes, other.namedTypes), union(changingTypes, other.changingTypes), union(needs, other.needs));
     }
 
     Traits andIf(boolean holds, Flag flag) {

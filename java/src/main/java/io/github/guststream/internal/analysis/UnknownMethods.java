@@ -91,6 +91,12 @@ record UnknownMethods(Heap heap, Callbacks callbacks) {
             StreamCollectors.collect(argument, content, content);
         } else if (!heap.classes.isValue(type)) {
             callbacks.nowAndWhenUsed(call, keeper, later -> argument.each(object -> callbacks.callAll(later, object, type, content)));
+            if (callbacks.isOpaque(type)) {
+                argument.each(object -> exchange(object, content));
+                Instance batch = call.create("java/util/List"); // It may pass several of them on together.
+                content.flowTo(batch.elements());
+                content.add(batch);
+            }
         }
     }
 

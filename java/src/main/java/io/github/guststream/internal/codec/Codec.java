@@ -40,6 +40,9 @@ public final class Codec {
     final Set<Class<?>> takenBack = new HashSet<>();
     /** Whether a graph has had a list after one of its sublists, so that sublists are no longer copied. */
     boolean storesBasesOfSublists;
+    /** The classes to whose objects a graph has referred a second time, and that has been decoded. */
+    final Set<Layout> verifiedReferences = new HashSet<>();
+    HashedKeys hashedKeys = new HashedKeys();
     final AccessOrders orders = new AccessOrders();
     /** The transient fields that have held something which cannot be stored. */
     final Set<Field> skipped = new HashSet<>();
@@ -56,7 +59,7 @@ public final class Codec {
 
     /** Creates a codec for values that stand alone. The table of classes is null for a new state. */
     public Codec(byte[] classes) {
-        this(classes, new PreparedObjects(null), object -> { });
+        this(classes, new PreparedObjects(null, false, false, true), object -> { });
     }
 
     /** Creates a codec for values that stand alone, some of whose objects are stored as others. */
@@ -91,6 +94,23 @@ public final class Codec {
         return value instanceof Long || value instanceof String || value instanceof Integer || value == null || Layout.of(value.getClass()).immutable;
     }
 
+    /** Reports whether a program can tell a value from a copy of it. */
+    public static boolean hasIdentity(Object value) {
+        return !(value instanceof Long || value instanceof String || value instanceof Integer || value == null) && Layout.of(value.getClass()).hasIdentity;
+    }
+
+    /** Reports whether an object can change, apart from the objects that it holds. One that is stored as another does not count. */
+    public boolean canChange(Object object) {
+        return Layout.of(object.getClass()).canChange() && replace(object) == object;
+    }
+
+    /** Returns a codec for the same objects that leaves no traces in this one. */
+    Codec apart() {
+        Codec apart = new Codec(prepared, substitution);
+        apart.hashedKeys = hashedKeys;
+        return apart;
+    }
+
     /** Encodes a value, and reports each mutable object in it with its number. */
     public byte[] encodeParts(Object value, ObjIntConsumer<Object> parts) {
         return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> {
@@ -104,7 +124,10 @@ public final class Codec {
         return withEnoughStack(() -> new GraphReader(this, new Input(bytes, 0), false).valueAround(parts));
     }
 
-    /** Encodes a value. The first value of each class is also decoded, so that a fault shows now and not during a recovery. */
+    /**
+     * Encodes a value. The first value of each class, and the first that shares an object of it, are also decoded, so that
+     * a fault shows now and not during a recovery.
+     */
     public byte[] encode(Object value) {
         out.clear();
         footprint.reset();
@@ -261,9 +284,10 @@ public final class Codec {
     }
 
     private void verify(GraphWriter writer, Supplier<byte[]> bytes, Consumer<GraphReader> readBack) {
-        if (!writer.unverified.isEmpty()) {
+        if (!writer.unverified.isEmpty() || !writer.unverifiedReferences.isEmpty()) {
             readBack.accept(new GraphReader(this, new Input(bytes.get(), 0), false));
             verified.addAll(writer.unverified);
+            verifiedReferences.addAll(writer.unverifiedReferences);
         }
     }
 

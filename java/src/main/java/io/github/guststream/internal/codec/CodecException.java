@@ -14,6 +14,8 @@ public final class CodecException extends RuntimeException {
         UNREADABLE,
         /** Another thread changed the value while it was being encoded. */
         CONCURRENT_CHANGE,
+        /** The serialization method of one of its classes has changed the value. */
+        CHANGED_BY_WRITING,
         /** The encoded value exceeds the limit of a state's values. */
         TOO_LARGE
     }

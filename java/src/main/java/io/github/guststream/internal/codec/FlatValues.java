@@ -13,7 +13,8 @@ final class FlatValues {
         if (layout.form != Layout.Form.FIELDS) {
             return layout.form == Layout.Form.PRIMITIVES || layout.value == ValueType.ATOMIC_LONG || layout.value == ValueType.ATOMIC_INTEGER;
         }
-        return layout.plain && !layout.immutable && Arrays.stream(layout.fields).map(Field::getType).allMatch(type -> Layout.isScalar(type) && !type.isEnum());
+        return layout.plain && !layout.immutable && layout.hashCaches.isEmpty()
+                && Arrays.stream(layout.fields).map(Field::getType).allMatch(type -> Layout.isScalar(type) && !type.isEnum());
     }
 
     static void write(Object value, Layout layout, ClassTable classes, ComparedValues values, Output out) {

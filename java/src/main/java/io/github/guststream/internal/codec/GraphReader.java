@@ -35,6 +35,7 @@ final class GraphReader {
     private final List<Runnable> insertions = new ArrayList<>();
     private Map<Integer, Object> existing = Map.of();
     private Set<String> dropped = Set.of();
+    private Function<Enum<?>, Object> enums = constant -> constant;
     private int cycles;
     private int depth;
     private boolean inspecting;
@@ -55,6 +56,12 @@ final class GraphReader {
 
     Object valueAround(Map<Integer, Object> parts) {
         existing = parts;
+        return value();
+    }
+
+    /** Reads a value with other objects in place of its enums. */
+    Object valueWith(Function<Enum<?>, Object> replacement) {
+        enums = replacement;
         return value();
     }
 
@@ -151,7 +158,7 @@ final class GraphReader {
         }
         int tag = in.next();
         return switch (tag) {
-            case Tag.ENUM -> enumConstant(Instances.load(in.string()), in.string());
+            case Tag.ENUM -> enums.apply((Enum<?>) enumConstant(Instances.load(in.string()), in.string()));
             case Tag.CONSTANT -> constant(Instances.load(in.string()), in.string());
             case Tag.MARK -> mark(in.fixed(Long.BYTES));
             case Tag.REFERENCE -> reference(Math.toIntExact(in.unsigned()));
@@ -376,6 +383,7 @@ final class GraphReader {
                 layout.assign(field, object, value);
             }
         }
+        layout.forgetHash(object); // Earlier releases have stored it.
         // The constructor of a record that has changed may complete it, unless other objects may refer to it already.
         boolean needsConstructor = isRecord && cycles == before && !Arrays.equals(stored.fields(), layout.fields);
         return needsConstructor ? construct(layout, stored.fields(), field -> Instances.get(field, object)) : object;

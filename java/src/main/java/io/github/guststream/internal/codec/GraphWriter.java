@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.ConcurrentModificationException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,6 +28,7 @@ final class GraphWriter {
 
     /** The classes that were written and have never been read back. */
     final List<Layout> unverified = new ArrayList<>();
+    final List<Layout> unverifiedReferences = new ArrayList<>(0);
     final Mode mode;
     final Numbering numbers;
     private final Codec codec;
@@ -58,8 +60,7 @@ final class GraphWriter {
 
     void mutableObjects(ObjIntConsumer<Object> each) {
         numbers.forEach((object, number) -> {
-            Layout layout = Layout.of(object.getClass());
-            if (codec.prepared.hasBolt() ? layout.hasIdentity : !layout.immutable) {
+            if (Layout.of(object.getClass()).hasIdentity) {
                 each.accept(object, number);
             }
         });
@@ -135,7 +136,7 @@ final class GraphWriter {
             unlistIf(true, PlainData.describe(Path.class.getName()));
             stored = storedPath;
             layout = Layout.of(StoredPath.class);
-        } else if (mode != Mode.SURVEY && codec.prepared.hasBolt() && needsRecord(value, layout)) {
+        } else if (mode != Mode.SURVEY && needsRecord(value, layout)) {
             stored = recordOrCopy(value, layout);
             layout = Layout.of(stored.getClass());
         }
@@ -169,8 +170,11 @@ final class GraphWriter {
         return !codec.prepared.storesRecords || !codec.createsFirst(stored.getClass());
     }
 
-    private static boolean needsRecord(Object value, Layout layout) {
-        if (layout.container == ContainerType.TREE_SET) {
+    private boolean needsRecord(Object value, Layout layout) {
+        if (!codec.prepared.hasBolt()) {
+            boolean isLambda = layout.form == Layout.Form.MARKED && layout.type.isHidden() || StoredLambda.isRebuilt(value);
+            return isLambda && codec.prepared.storesLambdaCode;
+        } else if (layout.container == ContainerType.TREE_SET) {
             return StoredView.isRange((TreeSet<?>) value);
         }
         return layout.form == Layout.Form.REFUSED || layout.form == Layout.Form.MARKED || StoredLambda.isRebuilt(value);
@@ -179,7 +183,7 @@ final class GraphWriter {
     /** Returns what is stored for a view or a lambda. Without a record, a view is stored as a copy. */
     private Object recordOrCopy(Object value, Layout layout) {
         Record stored = null;
-        boolean mayUseRecords = codec.prepared.storesRecords && JdkInternals.areOpen();
+        boolean mayUseRecords = !codec.prepared.hasBolt() || codec.prepared.storesRecords && JdkInternals.areOpen();
         if (StoredLambda.isRebuilt(value) || mayUseRecords) {
             records = records == null ? new ViewAndLambdaRecords(codec, numbers) : records;
             stored = records.of(value, openLists);
@@ -237,6 +241,9 @@ final class GraphWriter {
         }
         if (!assignable && Arrays.binarySearch(unfinished, 0, unfinishedCount, known) >= 0) {
             throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a cycle through " + layout.type.getName() + " that cannot be read back");
+        }
+        if (!codec.verifiedReferences.contains(layout) && !unverifiedReferences.contains(layout)) {
+            unverifiedReferences.add(layout);
         }
         out.put(Tag.REFERENCE).unsigned(known);
         return true;
@@ -299,14 +306,21 @@ final class GraphWriter {
                 elements(Arrays.asList((Object[]) value), path);
             }
             case CONTAINER -> container(value, layout.container, path);
-            case FIELDS -> {
-                out.put(Tag.OBJECT).fixed(idOf(layout), Long.BYTES);
-                for (Field field : layout.fields) {
-                    field(field, Instances.get(field, value), below(path, field.getName().hashCode()), !needsConstructor(value));
-                }
-            }
+            case FIELDS -> byFields(value, layout, path);
             case SERIALIZED -> serialized(value, layout, path);
             default -> throw WorkerResources.refuse(layout.type);
+        }
+    }
+
+    private void byFields(Object value, Layout layout, long path) {
+        if (value instanceof Map<?, ?> || value instanceof Set<?>) {
+            codec.hashedKeys.checkCollection(value, codec);
+        }
+        out.put(Tag.OBJECT).fixed(idOf(layout), Long.BYTES);
+        Map<Field, Object> caches = layout.hashCaches;
+        for (Field field : layout.fields) {
+            Object content = !caches.isEmpty() && caches.containsKey(field) ? caches.get(field) : Instances.get(field, value);
+            field(field, content, below(path, field.getName().hashCode()), !needsConstructor(value));
         }
     }
 
@@ -356,6 +370,9 @@ final class GraphWriter {
             openLists.remove(openLists.size() - 1);
             return;
         } else if (value instanceof Collection<?> collection) {
+            if (value instanceof HashSet<?>) {
+                collection.forEach(HashedKeys::check);
+            }
             elements(type == ContainerType.CONCURRENT_LINKED_QUEUE ? new ArrayList<>(collection) : collection, path);
             return;
         }
@@ -366,6 +383,9 @@ final class GraphWriter {
         codec.footprint.elements(2L * left);
         for (Map.Entry<?, ?> entry : entries) {
             Object key = entry.getKey();
+            if (type != ContainerType.TREE_MAP) {
+                HashedKeys.check(key);
+            }
             long entryPath = mode != Mode.SURVEY ? 0 : below(path, Codec.isPlain(key) ? ClassTable.hash(String.valueOf(key)) : left);
             write(key, below(entryPath, 0));
             write(entry.getValue(), below(entryPath, 1));

@@ -28,12 +28,20 @@ public final class JdkInternals {
 
     private JdkInternals() {}
 
+    static Object unsafe() {
+        try {
+            Field instance = Class.forName("sun.misc.Unsafe").getDeclaredField("theUnsafe");
+            instance.setAccessible(true);
+            return instance.get(null);
+        } catch (ReflectiveOperationException e) {
+            throw denied(e);
+        }
+    }
+
     private static MethodHandles.Lookup trustedLookup() {
         try {
-            Class<?> type = Class.forName("sun.misc.Unsafe");
-            Field instance = type.getDeclaredField("theUnsafe");
-            instance.setAccessible(true);
-            Object unsafe = instance.get(null);
+            Object unsafe = unsafe();
+            Class<?> type = unsafe.getClass();
             MethodHandles.lookup(); // This initializes the class whose field is read.
             Field lookup = MethodHandles.Lookup.class.getDeclaredField("IMPL_LOOKUP");
             Object base = type.getMethod("staticFieldBase", Field.class).invoke(unsafe, lookup);

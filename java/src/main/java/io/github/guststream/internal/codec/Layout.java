@@ -13,6 +13,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -41,6 +42,8 @@ final class Layout {
     final ContainerType container;
     /** The instance fields that classes outside the JDK declare, in the order in which they are stored. */
     final Field[] fields;
+    /** The fields that only remember a hash code, which may differ in the next JVM. They are stored with these first values. */
+    final Map<Field, Object> hashCaches;
     /** Whether all that an instance holds is fixed at its construction. */
     final boolean immutable;
     /** Whether a program can tell an instance from a copy of it. */
@@ -64,6 +67,8 @@ final class Layout {
         container = ContainerType.of(type);
         form = chooseForm();
         fields = form == Form.FIELDS || form == Form.SERIALIZED ? instanceFields(type) : new Field[0];
+        boolean mayCache = Arrays.stream(fields).anyMatch(f -> !Modifier.isFinal(f.getModifiers()) && (f.getType() == int.class || f.getType() == Integer.class));
+        hashCaches = mayCache ? HashMethod.of(type).caches() : Map.of();
         immutable = form == Form.ENUM || value != null && value.isImmutable() || SCALARS.contains(type) || type == Class.class
                 || type.getName().startsWith("java.time.") || type.getName().startsWith("java.util.Collections$Empty")
                 || (form == Form.FIELDS || Comparator.class.isAssignableFrom(type))
@@ -123,7 +128,8 @@ final class Layout {
         } else if (hasJdkState()) {
             return serializable ? Form.SERIALIZED : Form.REFUSED;
         }
-        return serializable && hasSerialForm() ? Form.SERIALIZED : Form.FIELDS;
+        // Kotlin's lazy properties compute their values when they are serialized.
+        return serializable && hasSerialForm() && !type.getName().matches("kotlin\\.\\w+LazyImpl") ? Form.SERIALIZED : Form.FIELDS;
     }
 
     private boolean comparesByIdentity() {
@@ -164,6 +170,20 @@ final class Layout {
         boolean hidden = Arrays.stream(fields).anyMatch(f -> f != field && f.getName().equals(field.getName())
                 && field.getDeclaringClass().isAssignableFrom(f.getDeclaringClass()));
         return hidden ? field.getDeclaringClass().getName() + "." + field.getName() : field.getName();
+    }
+
+    void forgetHash(Object object) {
+        if (!hashCaches.isEmpty()) {
+            HashMethod.of(type).forget(object);
+        }
+    }
+
+    /** Reports whether an instance can change, apart from the objects that it holds. */
+    boolean canChange() {
+        if (form == Form.FIELDS || form == Form.SERIALIZED && !hasJdkState()) {
+            return Arrays.stream(fields).anyMatch(f -> !hashCaches.containsKey(f) && (f.getModifiers() & (Modifier.FINAL | Modifier.TRANSIENT)) == 0);
+        }
+        return !immutable && value != ValueType.OPTIONAL && !type.getName().startsWith("java.util.ImmutableCollections");
     }
 
     /** Creates an instance without running a constructor. */

@@ -21,7 +21,7 @@ public final class PreparedObjects {
     public final ComparedValues comparedValues;
     public final LargeNamedObjects largeObjects;
     public final RestoredDuplicates duplicates;
-    public final WriteMethods writeMethods;
+    final WriteMethods writeMethods;
     /** It is null for values that stand alone. */
     final Object bolt;
     /** Whether views, lambdas and other objects may be stored in forms that the workers of releases up to 0.5.0 cannot read. */

@@ -118,6 +118,9 @@ final class SerialStreams {
 
         @Override
         protected Object resolveObject(Object object) {
+            if (object != null) {
+                Layout.of(object.getClass()).forgetHash(object);
+            }
             return object instanceof Nested ? nested.get() : codec.prepared.comparedValues.canonical(ComparedValues.sharedBox(object));
         }
 

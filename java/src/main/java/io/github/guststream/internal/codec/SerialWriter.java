@@ -21,6 +21,8 @@ final class SerialWriter {
     private final Codec codec;
     private final List<SerialStreams.Writer> streams = new ArrayList<>();
     private int depth;
+    /** It covers most of the objects that are serialized within the outermost one. */
+    private WriteMethods.Image outerImage;
     private long nestedPath;
     /** The class of the innermost object that Java is serializing. */
     private Class<?> streamRoot;
@@ -39,7 +41,8 @@ final class SerialWriter {
         Class<?> outerRoot = streamRoot;
         nestedPath = path;
         streamRoot = value.getClass();
-        WriteMethods.Image image = codec.prepared.writeMethods.before(value);
+        WriteMethods.Image image = depth > 0 && outerImage != null && outerImage.has(value) ? null : codec.prepared.writeMethods.before(value);
+        outerImage = depth == 0 ? image : outerImage;
         try {
             if (depth == streams.size()) {
                 streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), graph, this));

@@ -2,6 +2,12 @@
 
 package io.github.guststream.internal.codec;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
@@ -19,20 +25,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * Notices when a topology's own {@code writeObject}, {@code writeReplace} or {@code writeExternal} changes the bolt's objects. Each commit calls these
- * methods, which Storm never does, so the bolt would compute something else.
+ * Fails a commit if a topology's own {@code writeObject}, {@code writeReplace} or {@code writeExternal} changes the objects that it stores. Storm's
+ * state never calls these methods, so the bolt would compute something else.
  *
- * <p>The content of the objects is compared before and after the call, without running any of the topology's code. That covers the fields of the
- * topology's classes, arrays, and the JDK's listed collections and values. To bound the cost, it covers only the nearest objects and a sample of calls.
+ * <p>The content of the objects is compared before and after the call. That covers the fields of the topology's classes, arrays, and the JDK's listed
+ * collections and values. A change of a field that the serial form omits, such as a remembered size or view, is undone instead.
  */
 public final class WriteMethods {
     /** The names of these methods. */
     public static final Set<String> NAMES = Set.of("writeObject", "writeReplace", "writeExternal");
 
-    /** Of the serializations of each class, the first ones are all watched, and then one in so many. */
-    private static final int FIRST_CALLS = 64;
-    private static final int INTERVAL = 17;
-    private static final int MAX_OBJECTS = 256;
     /** It is empty for a class without one of these methods, and for a lambda. */
     private static final ClassValue<String> METHODS = new ClassValue<>() {
         @Override
@@ -47,21 +49,21 @@ public final class WriteMethods {
     /** What a serialization must leave as it is, and the first of the methods that it may call. */
     static final class Image {
         private final List<Content> contents = new ArrayList<>();
+        private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         private String method = "";
+
+        boolean has(Object object) {
+            return seen.contains(object);
+        }
     }
 
     private final Object bolt;
-    private final Map<Class<?>, Long> calls = new ConcurrentHashMap<>();
-    private volatile String culprit;
+    /** The fields that are known to come back with the value that they had before the serialization. */
+    private final Set<Field> omitted = ConcurrentHashMap.newKeySet();
 
-    /** Without a bolt, nothing is watched. */
+    /** The bolt may be null. */
     WriteMethods(Object bolt) {
         this.bolt = bolt;
-    }
-
-    /** Returns the class and the name of a method during which an object has changed, or null. */
-    public String culprit() {
-        return culprit;
     }
 
     private static String methodOf(Class<?> type) {
@@ -72,18 +74,10 @@ public final class WriteMethods {
                 .map(name -> type.getName() + "." + name).orElseGet(() -> methodOf(type.getSuperclass()));
     }
 
-    /** Must precede the serialization of an object. It returns null unless that is to be watched. */
+    /** Must precede the serialization of an object. It returns null if that cannot be watched. */
     Image before(Object root) {
-        if (bolt == null || culprit != null) {
-            return null;
-        }
-        long call = calls.merge(root.getClass(), 1L, Long::sum);
-        if (call > FIRST_CALLS && call % INTERVAL != 0) {
-            return null;
-        }
         try {
-            Image image = imageOf(root);
-            return image.method.isEmpty() ? null : image;
+            return imageOf(root);
         } catch (RuntimeException | LinkageError e) {
             return null; // Another thread changes a collection, or a class names an optional dependency that the JAR lacks.
         }
@@ -91,30 +85,37 @@ public final class WriteMethods {
 
     /** Takes the result of {@link #before} when the serialization has ended. */
     void after(Image image) {
-        try {
-            if (image != null && image.contents.stream().anyMatch(WriteMethods::hasChanged)) {
-                culprit = image.method;
-            }
-        } catch (RuntimeException e) {
-            // Another thread changes a collection just now, so the comparison shows nothing.
+        if (image != null && !image.method.isEmpty() && !image.contents.stream().allMatch(this::restore)) {
+            throw new CodecException(CodecException.Problem.CHANGED_BY_WRITING, image.method + " changes the objects that it stores, so the results"
+                    + " would differ from those on Storm");
         }
     }
 
     private Image imageOf(Object root) {
         Image image = new Image();
-        Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         Deque<Object> open = new ArrayDeque<>();
         open.add(root);
-        while (!open.isEmpty() && seen.size() < MAX_OBJECTS) {
+        while (!open.isEmpty()) {
             Object object = open.remove();
-            if (object != bolt && !HeldObjects.isOfGust(object) && seen.add(object)) {
+            if (object != bolt && !HeldObjects.isOfGust(object) && image.seen.add(object)) {
                 List<Object> items = itemsOf(object);
                 image.contents.add(new Content(object, items));
                 image.method = image.method.isEmpty() ? METHODS.get(object.getClass()) : image.method;
-                items.stream().filter(item -> !Codec.isPlain(item)).limit(MAX_OBJECTS).forEach(open::add);
+                Field[] fields = Layout.of(object.getClass()).fields;
+                for (int i = 0; i < items.size(); i++) {
+                    // What only a transient field of an inner object holds, such as a schema or a client, may be large and in use elsewhere.
+                    boolean isAside = object != root && i < fields.length && isTransient(fields[i]) && METHODS.get(object.getClass()).isEmpty();
+                    if (!Codec.isPlain(items.get(i)) && !isAside) {
+                        open.add(items.get(i));
+                    }
+                }
             }
         }
         return image;
+    }
+
+    private static boolean isTransient(Field field) {
+        return Modifier.isTransient(field.getModifiers());
     }
 
     private static List<Object> itemsOf(Object object) {
@@ -143,21 +144,38 @@ public final class WriteMethods {
         return Arrays.deepHashCode(new Object[] {simple});
     }
 
-    private static boolean hasChanged(Content before) {
+    /** Reports whether an object is as it was, after undoing what may be undone. */
+    private boolean restore(Content before) {
+        Layout layout = Layout.of(before.object.getClass());
         List<Object> now = itemsOf(before.object);
         if (now.size() != before.items.size()) {
+            return false;
+        }
+        int[] changed = IntStream.range(0, now.size()).filter(i -> !isSame(before.items.get(i), now.get(i))).toArray();
+        if (!Arrays.stream(changed).allMatch(i -> i < layout.fields.length && isOmitted(layout.fields[i], before.object, before.items.get(i)))) {
+            return false;
+        }
+        Arrays.stream(changed).forEach(i -> Instances.set(layout.fields[i], before.object, before.items.get(i)));
+        return true;
+    }
+
+    private boolean isOmitted(Field field, Object owner, Object before) {
+        if (isTransient(field) || Layout.of(owner.getClass()).hashCaches.containsKey(field) || omitted.contains(field)) {
             return true;
         }
-        return IntStream.range(0, now.size()).anyMatch(i -> !isSame(before.items.get(i), now.get(i)) && !isLazyField(before, i));
+        try {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+                out.writeObject(owner);
+            }
+            Object copy = new ObjectInputStream(new ByteArrayInputStream(bytes.toByteArray())).readObject();
+            return owner.getClass().isInstance(copy) && isSame(before, Instances.get(field, copy)) && omitted.add(field);
+        } catch (IOException | ClassNotFoundException e) {
+            return false;
+        }
     }
 
     private static boolean isSame(Object before, Object now) {
         return Codec.isPlain(before) ? Objects.equals(before, now) : before == now;
-    }
-
-    /** Collections create their views at the first use, and keep them in transient fields. */
-    private static boolean isLazyField(Content before, int index) {
-        Layout layout = Layout.of(before.object.getClass());
-        return index < layout.fields.length && before.items.get(index) == null && Modifier.isTransient(layout.fields[index].getModifiers());
     }
 }

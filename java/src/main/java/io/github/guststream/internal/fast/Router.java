@@ -30,7 +30,7 @@ final class Router {
     private record Route(String stream, Target[] targets, TaskMetric emitted, TaskMetric transferred) {}
 
     /** One subscriber. {@code fields} holds the positions of a fields grouping, and is null where Storm's {@code grouper} chooses. */
-    private record Target(CustomStreamGrouping grouper, int[] fields, Integer[] tasks) {}
+    private record Target(CustomStreamGrouping grouper, int[] fields, StableGrouping stable, Integer[] tasks) {}
 
     private final Executor executor;
     private final Task task;
@@ -63,9 +63,10 @@ final class Router {
     private Target target(String stream, String component, Grouping grouping, CustomStreamGrouping grouper) {
         WorkerTopologyContext context = executor.getWorkerTopologyContext();
         Fields declared = context.getComponentOutputFields(task.getComponentId(), stream);
-        boolean byFields = grouping.is_set_fields() && !grouping.get_fields().isEmpty();
-        return new Target(grouper, byFields ? grouping.get_fields().stream().mapToInt(declared::fieldIndex).toArray() : null,
-                context.getComponentTasks(component).stream().sorted().toArray(Integer[]::new));
+        StableGrouping stable = StableGrouping.of(grouping);
+        List<String> names = stable != null ? stable.names() : grouping.is_set_fields() ? grouping.get_fields() : List.of();
+        Integer[] tasks = context.getComponentTasks(component).stream().sorted().toArray(Integer[]::new);
+        return new Target(grouper, names.isEmpty() ? null : names.stream().mapToInt(declared::fieldIndex).toArray(), tasks.length > 1 ? stable : null, tasks);
     }
 
     /** Adds a value to a hash, as {@link Arrays#deepHashCode} does, which Storm's fields grouping uses. The hash of no values is 1. */
@@ -86,7 +87,7 @@ final class Router {
             if (target.fields != null) {
                 int hash = 1;
                 for (int field : target.fields) {
-                    hash = hash(hash, values.get(field));
+                    hash = hash(hash, target.stable == null ? values.get(field) : target.stable.standIn(values.get(field)));
                 }
                 chosen.add(target.tasks[Math.floorMod(hash, target.tasks.length)]);
                 continue;

@@ -322,9 +322,10 @@ public final class FieldBolt extends ForwardingBolt implements ExecutorCommits.T
         }
     }
 
-    /** Ends the worker if the user has named the fields. A bolt that {@code auto} has chosen goes on without field state. */
+    /** Ends the worker if the user has named the fields. A bolt that {@code auto} has chosen goes on without field state, unless the attempt has changed it. */
     private void cannotKeep(RuntimeException cause) {
-        if (!settings.auto()) {
+        boolean hasChanged = cause instanceof CodecException failure && failure.problem() == CodecException.Problem.CHANGED_BY_WRITING;
+        if (!settings.auto() || hasChanged) {
             throw fatal(cause);
         }
         warnings.abandoned(FieldException.of(cause));

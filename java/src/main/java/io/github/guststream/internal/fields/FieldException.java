@@ -29,6 +29,7 @@ final class FieldException extends RuntimeException {
         return new FieldException(e.field(), e.getMessage(), switch (e.problem()) {
             case CHANGED_CLASS -> REVERT;
             case TOO_LARGE -> SHRINK;
+            case CHANGED_BY_WRITING -> "Let that method change nothing, or name only the bolt's other fields in " + FieldSettings.KEY + ".";
             default -> "Remove the field from " + FieldSettings.KEY + ", or name only those of its own fields that hold data, as in field.part.";
         });
     }

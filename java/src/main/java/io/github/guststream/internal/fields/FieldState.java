@@ -78,7 +78,7 @@ final class FieldState {
         fields.clear();
         prepared = new PreparedObjects(bolt, choices.stream().anyMatch(FieldChoice::internsStrings), version >= FieldSettings.KEYS_VERSION,
                 version >= FieldSettings.LAMBDAS_VERSION);
-        choices.forEach(choice -> fields.put(choice.path(), new KeptField(choice, new FieldPath(bolt, choice.path()), prepared)));
+        choices.forEach(choice -> fields.put(choice.path(), new KeptField(choice, new FieldPath(bolt, choice.path()))));
         fields.keySet().removeIf(path -> choices.stream().anyMatch(outer -> path.startsWith(outer.path() + ".")));
         ObjectSources.name(bolt, fields, prepared.namedObjects);
         if (version >= FieldSettings.KEYS_VERSION) {

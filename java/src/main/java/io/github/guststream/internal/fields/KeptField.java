@@ -4,7 +4,6 @@ package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.analysis.OlderReleases;
 import io.github.guststream.internal.analysis.Traits;
-import io.github.guststream.internal.codec.PreparedObjects;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -15,7 +14,6 @@ final class KeptField {
 
     final FieldChoice choice;
     final FieldPath field;
-    final SharedParts parts;
     String obstacle;
     Replacement replacement;
     /** It is null unless a gauge reads the size of the object that has been replaced. */
@@ -25,11 +23,10 @@ final class KeptField {
     /** It finds the keys that {@link SnapshotLinks} have recorded as bytes. It is null outside a restore. */
     Function<byte[], Object> linkedKeys;
 
-    KeptField(FieldChoice choice, FieldPath field, PreparedObjects prepared) {
+    KeptField(FieldChoice choice, FieldPath field) {
         this.choice = choice;
         this.field = field;
         obstacle = choice.obstacle();
-        parts = new SharedParts(prepared);
     }
 
     /** Returns null for a field of the snapshot. */

@@ -4,6 +4,7 @@ package io.github.guststream.internal.fields;
 
 import io.github.guststream.internal.analysis.Traits;
 import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.Instances;
 import io.github.guststream.internal.codec.PreparedObjects;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
@@ -39,6 +40,7 @@ final class MapTable {
     final Shape shape;
     /** Earlier releases keep such a map in the snapshot, where its values go on sharing a mutable part after a restart. That must hold. */
     private final boolean keepsSharedParts;
+    private final List<String> changingTypes;
     private final Thread executor = Thread.currentThread();
     private final Surroundings around;
     private volatile int size;
@@ -61,6 +63,7 @@ final class MapTable {
         this.number = number;
         this.shape = shape;
         keepsSharedParts = shape == Shape.CONCURRENT_MAP || choice.sharesValues();
+        changingTypes = choice.traits().changingTypes();
         this.around = around;
         stored = new StoredEntries(choice, number, around, new Codec(around.store.get(Keys.classes(number)), around.prepared, this::visit));
         cache = new Cache(this, stored, choice, around);
@@ -80,14 +83,19 @@ final class MapTable {
 
     /** Reports whether {@link #foundSharedPart} could still change anything. */
     boolean watchesParts() {
-        return cache.pin() == null || keepsSharedParts;
+        return cache.pin() == null || keepsSharedParts || !changingTypes.isEmpty();
     }
 
     void foundSharedPart(Object part) {
         cache.pin("several of them hold the same " + part.getClass().getTypeName());
-        if (keepsSharedParts && !Codec.isImmutable(part)) {
+        if (!Codec.isImmutable(part) && (keepsSharedParts || mayChange(part))) {
             needsSnapshots(SharedValues.REASON);
         }
+    }
+
+    /** The copies that a restore makes of a part are as good as the part, unless it changes. */
+    private boolean mayChange(Object part) {
+        return stored.codec.canChange(part) && changingTypes.stream().map(Instances::load).anyMatch(type -> type.isInstance(part));
     }
 
     /** Returns why the map must become part of the snapshot, or null. */
@@ -138,11 +146,6 @@ final class MapTable {
 
     synchronized int followedSlots() {
         return cache.followed.size() + stored.numbered();
-    }
-
-    /** Returns some of the mutable values on the heap, without counting them as handed out. */
-    synchronized List<Object> mutableValues(int limit) {
-        return cache.followed.stream().filter(Slot::isOnHeap).limit(limit).map(slot -> slot.value).toList();
     }
 
     synchronized Object get(Object key, Object otherwise) {

@@ -5,6 +5,7 @@ package io.github.guststream.internal.fields;
 import io.github.guststream.internal.analysis.KeyObstacle;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.HashedKeys;
 import io.github.guststream.internal.codec.Instances;
 import io.github.guststream.internal.codec.NamedObjects;
 import io.github.guststream.internal.store.Keys;
@@ -155,6 +156,11 @@ final class StoredEntries {
         boolean mayBeLong = key instanceof BigInteger || key instanceof BigDecimal;
         if (KeyForms.isSimple(key) && !mayBeLong) {
             return new Slot(key);
+        }
+        try {
+            HashedKeys.check(key);
+        } catch (CodecException e) {
+            throw e.in(path);
         }
         KeyObstacle obstacle = obstacleOf(key);
         if (obstacle == null) {

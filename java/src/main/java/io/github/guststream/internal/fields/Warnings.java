@@ -82,17 +82,11 @@ final class Warnings {
         once("thread " + path, List.of(path), (thread == null ? "another thread" : "the thread " + thread) + " changes it", OTHER_THREAD);
     }
 
-    /** Looks for another thread that has changed a map, and for an object that its values share and that changes. */
+    /** Looks for another thread that has changed a map. */
     private void checkMap(KeptField kept) {
         String path = kept.field.path;
         if (kept.table().otherWriter() != null) {
             otherThread(path, kept.table().otherWriter());
-        }
-        Class<?> shared = kept.table().followedSlots() > 1 ? kept.parts.changedPart(kept.table()) : null;
-        if (shared != null) {
-            once("shared " + path, List.of(path), "several of its values hold the same " + shared.getTypeName() + ", which changes, and after a restart each"
-                    + " value has a copy of its own",
-                    "Keep that object only in a field of the bolt, or make the map a LinkedHashMap, which is stored as a whole.");
         }
     }
 
@@ -155,11 +149,6 @@ final class Warnings {
             identities(state);
         }
         state.maps().forEach(this::checkMap);
-        String culprit = state.prepared().writeMethods.culprit();
-        if (culprit != null) {
-            once("write method", List.of(), "its kept objects have changed while a commit called " + culprit
-                    + ", so its results may differ from those on Storm", "Let that method change nothing, or remove its field from " + FieldSettings.KEY + ".");
-        }
         if (state.snapshot().length() > Codec.MAX_BYTES / 2) {
             once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length() >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
                     + " MiB", FieldException.SHRINK);

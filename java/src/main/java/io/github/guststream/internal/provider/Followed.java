@@ -3,15 +3,25 @@
 package io.github.guststream.internal.provider;
 
 import io.github.guststream.internal.codec.WeakValue;
+import java.util.List;
+import java.util.Map;
 
-/** One of the {@link FollowedValues}. */
+/** One of the {@link FollowedValues}, which is the value of an entry or a record of {@link SharedObjects}. */
 final class Followed {
-    byte[] key;
+    final byte[] key;
     /** It is null once the value is no longer followed, and while only its weak form is held. */
     Object value;
     WeakValue weak;
+    /** The objects that have outlived the collection, until the value has been rebuilt around them. */
+    Map<Integer, Object> survivors;
     /** The value's bytes when it was last read or written. */
     byte[] bytes;
+    /** Its present bytes from the codec, between a {@link SharingSearch} and the write. */
+    byte[] encoded;
+    /** The ids of a record's objects. It is null for an entry. */
+    List<String> ids;
+    /** How many of these ids the store is known to lead to this record. */
+    int storedIds;
     /** The estimated heap, in bytes. */
     int weight;
     Thread user;
@@ -19,11 +29,11 @@ final class Followed {
     int firstPut;
     int lastPut;
     int lastUse;
-    /** How many of the latest puts were of this value. */
-    int recentPuts;
-    boolean lastUseWasPut;
     boolean hasUnwrittenPut;
     boolean changedWithoutPut;
-    /** Whether the bolt was seen to keep a reference to it. */
-    boolean kept;
+
+    Followed(byte[] key, Object value) {
+        this.key = key;
+        this.value = value;
+    }
 }

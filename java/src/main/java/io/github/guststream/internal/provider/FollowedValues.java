@@ -4,24 +4,23 @@ package io.github.guststream.internal.provider;
 
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.WeakValue;
+import io.github.guststream.internal.store.Keys;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.ConcurrentModificationException;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * The mutable values that the bolt has put or got, and may change in place. Each checkpoint writes those whose bytes have changed.
+ * The values that the bolt has put or got, and may change in place or compare by identity. Each checkpoint writes those whose bytes have changed.
  *
  * <p>They are held strongly, because a bolt may change a value and drop it before the next checkpoint. To release them, the state writes them,
  * holds them weakly during one garbage collection, and takes back the survivors. The bolt's thread is in the state meanwhile, so it cannot make
- * a change that would be missed. {@link PutPattern} has the one exception.
+ * a change that would be missed.
  */
 final class FollowedValues {
-    /** An object in more values than this is taken for a constant. It would otherwise keep the whole state on the heap. */
-    private static final int MAX_SHARING = 256;
     /** In the middle of a tuple, this many changed values may still be awaiting their puts. */
     private static final int MAX_AWAITING_PUT = 16;
     private static final int ENTRY_BYTES = 256;
@@ -29,17 +28,24 @@ final class FollowedValues {
 
     private final CheckpointStore store;
     private final StateFormat format;
+    private final SharedObjects shared;
+    private final UnusedRecords unused;
     private final ReleasePace pace;
-    private final PutPattern pattern;
     private final Thread executor = Thread.currentThread();
     private Map<Key, Followed> values = new HashMap<>();
+    /** The records that wait to be rebuilt after a collection, by their ids. */
+    private final Map<String, Followed> surviving = new HashMap<>();
     /** The intervals between checkpoints are numbered from 1. */
     private int interval = 1;
+    /** The store's version after the last writing of all changes. */
+    private long writtenVersion;
 
-    FollowedValues(CheckpointStore store, StateFormat format, boolean followAll, long maxBytes) {
+    FollowedValues(CheckpointStore store, StateFormat format, long maxBytes) {
         this.store = store;
         this.format = format;
-        pattern = new PutPattern(store, followAll);
+        shared = format.shared;
+        shared.loadWith(this::loadShared);
+        unused = new UnusedRecords(store, format);
         pace = new ReleasePace(store, maxBytes);
     }
 
@@ -58,9 +64,10 @@ final class FollowedValues {
 
     /** Follows a value that has just been decoded. */
     void loaded(byte[] key, Object value, byte[] bytes) {
-        if (!Codec.isImmutable(value)) {
+        if (Codec.hasIdentity(value)) {
             // A decoded set may have another order. Taking that for a change would let a get renew the time to live.
-            add(key, value, store.expires() ? format.encodeValue(value) : bytes, 0);
+            add(new Followed(key, value), store.expires() ? format.encodeValue(value) : bytes, 0);
+            releaseIfDue();
         }
     }
 
@@ -72,8 +79,9 @@ final class FollowedValues {
             if (followed != null) {
                 remove(key);
             }
-            if (!Codec.isImmutable(value)) {
-                afterPut(add(key, value, bytes, interval));
+            if (Codec.hasIdentity(value)) {
+                add(new Followed(key, value), bytes, interval);
+                releaseIfDue();
             }
             return;
         }
@@ -84,26 +92,14 @@ final class FollowedValues {
         if (store.expires() || followed.user != executor) {
             write(followed, format.encodeValue(value));
         }
-        afterPut(followed);
-    }
-
-    private void afterPut(Followed followed) {
-        Followed dropped = pattern.put(followed);
-        if (dropped != null && writeIfChanged(dropped, null)) {
-            noteChange(dropped);
-        } else if (dropped != null) {
-            remove(dropped.key);
-        }
-    }
-
-    private void noteChange(Followed followed) {
-        followed.changedWithoutPut = true;
-        pattern.changedWithoutPut(followed);
     }
 
     void remove(byte[] key) {
         Followed followed = values.isEmpty() ? null : values.remove(new Key(key));
         if (followed != null) {
+            if (followed.ids != null) {
+                shared.leave(followed);
+            }
             pace.grow(-followed.weight);
             followed.value = null;
             followed.bytes = null;
@@ -114,18 +110,79 @@ final class FollowedValues {
     int checkpoint() {
         if (pace.isDue()) {
             release(0);
-            return interval++;
+        } else {
+            long start = System.nanoTime();
+            writeChanges(0);
+            pace.compared(System.nanoTime() - start, values.values().stream().mapToLong(followed -> followed.lastUse < interval ? followed.weight : 0).sum());
         }
-        long start = System.nanoTime();
-        long idleBytes = 0;
-        for (Followed followed : values.values()) {
-            if (writeIfChanged(followed, null)) {
-                noteChange(followed);
-            }
-            idleBytes += followed.lastUse < interval ? followed.weight : 0;
-        }
-        pace.compared(System.nanoTime() - start, idleBytes);
+        unused.deleteIfDue(id -> shared.find(id) != null);
         return interval++;
+    }
+
+    private void writeChanges(int awaitingPut) {
+        findSharing();
+        List<Followed> all = new ArrayList<>(values.values());
+        List<Followed> changed = all.stream().filter(this::writeIfChanged).toList();
+        if (changed.size() > awaitingPut) {
+            changed.forEach(followed -> followed.changedWithoutPut = true);
+        }
+        if (store.expires() && store.version() != writtenVersion) { // A record must outlast the entries that refer to it.
+            for (Followed group : all.stream().filter(followed -> followed.ids != null).toList()) {
+                group.storedIds = 0;
+                write(group, group.bytes);
+            }
+        }
+        writtenVersion = store.version();
+    }
+
+    private void findSharing() {
+        while (true) {
+            SharingSearch search = new SharingSearch(format, values.size(), group -> {
+                unused.noteCreation();
+                add(group, new byte[0], interval);
+            });
+            if (search.run(new ArrayList<>(values.values()))) {
+                List<List<Followed>> cycles = search.cycles();
+                if (cycles.isEmpty()) {
+                    return;
+                }
+                cycles.forEach(this::merge);
+            }
+        }
+    }
+
+    private void merge(List<Followed> cycle) {
+        Followed largest = cycle.stream().max(Comparator.comparingInt(group -> group.ids.size())).orElseThrow();
+        for (Followed other : cycle) {
+            if (other != largest) {
+                largest.ids.addAll(other.ids);
+                SharedObjects.groupOf(largest).objects().addAll(SharedObjects.groupOf(other).objects());
+                remove(other.key);
+            }
+        }
+        shared.enter(largest);
+    }
+
+    /** Brings a shared object onto the heap, in the middle of the decoding of a value. */
+    private Object loadShared(String id) {
+        if (surviving.containsKey(id)) {
+            rebuild(surviving.get(id));
+            return shared.find(id);
+        }
+        byte[] key = Keys.shared(id);
+        byte[] bytes = store.get(key);
+        if (bytes == null) {
+            throw new IllegalStateException("the object " + id + ", which several entries share, is missing");
+        } else if (format.isForward(bytes)) {
+            loadShared((String) format.decodeValue(bytes));
+            return shared.find(id);
+        }
+        Followed group = new Followed(key, format.decodeValue(bytes));
+        group.ids = SharedObjects.groupOf(group).ids();
+        group.storedIds = group.ids.size();
+        shared.enter(group);
+        add(group, bytes, 0);
+        return shared.find(id);
     }
 
     /**
@@ -133,28 +190,28 @@ final class FollowedValues {
      * to stays as it is, as in Storm's state. The bolt does not get it again, so all its later changes would otherwise be lost.
      */
     void afterRollback(int committed) {
-        boolean changed = false;
+        boolean hadRecords = values.values().stream().anyMatch(followed -> followed.ids != null);
         for (Followed followed : List.copyOf(values.values())) {
             byte[] stored = store.get(followed.key);
             boolean undone = stored == null || followed.firstPut > committed || followed.lastPut > committed && !followed.changedWithoutPut;
             if (undone) {
                 remove(followed.key);
-                continue;
-            }
-            setBytes(followed, stored);
-            if (!isUnchanged(followed)) {
-                followed.weak = new WeakValue(followed.value, format.codec());
-                changed = true;
+            } else {
+                followed.storedIds = 0;
+                setBytes(followed, stored);
             }
         }
-        if (changed) {
+        List<Followed> changed = values.values().stream().filter(followed -> !isUnchanged(followed)).toList();
+        if (!changed.isEmpty()) {
+            // An unchanged value would keep alive the changes of the shared objects that it holds.
+            (hadRecords ? values.values() : changed).forEach(this::weaken);
             dropUnreachable();
         }
     }
 
     private boolean isUnchanged(Followed followed) {
         try {
-            return Arrays.equals(followed.bytes, format.encodeValue(followed.value));
+            return Arrays.equals(followed.bytes, encode(followed));
         } catch (RuntimeException e) {
             return false; // The failure to encode it may be the reason for the rollback.
         }
@@ -165,28 +222,20 @@ final class FollowedValues {
     }
 
     private boolean hasExpired(Followed followed) {
-        return store.expires() && store.get(followed.key) == null;
+        return store.expires() && followed.ids == null && store.get(followed.key) == null;
     }
 
     private void use(Followed followed) {
         followed.lastUse = interval;
-        followed.lastUseWasPut = false;
         followed.user = Thread.currentThread();
     }
 
-    private Followed add(byte[] key, Object value, byte[] bytes, int put) {
-        Followed followed = new Followed();
-        followed.key = key;
-        followed.value = value;
+    private void add(Followed followed, byte[] bytes, int put) {
         followed.firstPut = put;
         followed.lastPut = put;
         use(followed);
-        if (pace.isDue()) {
-            release(MAX_AWAITING_PUT);
-        }
         setBytes(followed, bytes);
-        values.put(new Key(key), followed);
-        return followed;
+        values.put(new Key(followed.key), followed);
     }
 
     private void setBytes(Followed followed, byte[] bytes) {
@@ -196,17 +245,27 @@ final class FollowedValues {
         followed.bytes = bytes;
     }
 
+    private byte[] encode(Followed followed) {
+        return shared.within(followed, () -> format.encodeValue(followed.value));
+    }
+
     private void write(Followed followed, byte[] bytes) {
         store.put(followed.key, bytes);
         followed.hasUnwrittenPut = false;
         setBytes(followed, bytes);
+        while (followed.ids != null && followed.storedIds < followed.ids.size()) {
+            if (followed.storedIds++ > 0) {
+                store.put(Keys.shared(followed.ids.get(followed.storedIds - 1)), format.encodeValue(followed.ids.get(0)));
+            }
+        }
     }
 
-    /** Takes the value's present bytes if they are known, and otherwise null. Reports whether the bolt has changed it without a put. */
-    private boolean writeIfChanged(Followed followed, byte[] known) {
-        byte[] bytes;
+    /** Reports whether the bolt has changed a value without a put. */
+    private boolean writeIfChanged(Followed followed) {
+        byte[] bytes = format.usesCodec() ? followed.encoded : null;
+        followed.encoded = null;
         try {
-            bytes = known != null ? known : format.encodeValue(followed.value);
+            bytes = bytes != null ? bytes : encode(followed);
         } catch (RuntimeException e) {
             if (isWithAnotherThread(followed) && isConcurrentChange(e)) {
                 return false; // A window's timer thread is changing it. Its put, or the next checkpoint, writes it.
@@ -218,7 +277,7 @@ final class FollowedValues {
             return false;
         }
         // Decoding alone can reorder a set or drop a spare capacity.
-        boolean withoutPut = !followed.hasUnwrittenPut && (followed.changedWithoutPut || followed.lastPut != 0
+        boolean withoutPut = !followed.hasUnwrittenPut && (followed.changedWithoutPut || followed.lastPut != 0 || followed.ids != null
                 || !Arrays.equals(bytes, format.encodeValue(format.decodeValue(followed.bytes))));
         write(followed, bytes);
         return withoutPut;
@@ -232,25 +291,28 @@ final class FollowedValues {
         return followed.user != Thread.currentThread();
     }
 
-    private void release(int awaitingPut) {
-        List<Followed> changed = new ArrayList<>();
-        try {
-            for (Followed followed : values.values()) {
-                // Another thread keeps running during the collection, so the values that it has used lately stay.
-                if (!isWithAnotherThread(followed) || followed.lastUse < interval - 1) {
-                    followed.weak = new WeakValue(followed.value, format.codec());
-                }
-                if (writeIfChanged(followed, followed.weak != null && format.usesCodec() ? followed.weak.bytes() : null)) {
-                    changed.add(followed);
-                }
-            }
-        } catch (RuntimeException e) {
-            values.values().forEach(followed -> followed.weak = null);
-            throw e;
+    /** The caller still refers to the value that it has added, so that one survives. */
+    private void releaseIfDue() {
+        if (pace.isDue()) {
+            release(MAX_AWAITING_PUT);
         }
-        changed.stream().filter(followed -> changed.size() > awaitingPut || followed.lastUseWasPut).forEach(this::noteChange);
+    }
+
+    private void release(int awaitingPut) {
+        writeChanges(awaitingPut);
+        for (Followed followed : values.values()) {
+            // Another thread keeps running during the collection, so the values that it has used lately stay.
+            if (!isWithAnotherThread(followed) || followed.lastUse < interval - 1) {
+                weaken(followed);
+            }
+        }
         dropUnreachable();
         pace.released();
+    }
+
+    private void weaken(Followed followed) {
+        followed.weak = format.codec().isFlat(followed.value) ? new WeakValue(followed.value)
+                : shared.within(followed, () -> new WeakValue(followed.value, format.codec()));
     }
 
     /** Stops following each value that has a weak form, unless something else refers to it or to a part of it. */
@@ -260,33 +322,35 @@ final class FollowedValues {
         for (Followed followed : all) {
             if (followed.weak == null) {
                 values.put(new Key(followed.key), followed);
-            } else {
-                followed.value = null;
-                pace.grow(-followed.weight);
+                continue;
+            } else if (followed.ids != null) {
+                shared.leave(followed);
+                followed.ids = List.copyOf(followed.ids);
             }
+            followed.value = null;
+            pace.grow(-followed.weight);
         }
         all.removeIf(followed -> followed.weak == null);
         pace.collectGarbage();
-        Map<Followed, Map<Integer, Object>> reachable = new HashMap<>();
-        Map<Object, Integer> sharing = new IdentityHashMap<>();
-        for (Followed followed : all) {
-            Map<Integer, Object> survivors = followed.weak.survivors();
-            if (!survivors.isEmpty()) {
-                reachable.put(followed, survivors);
-                survivors.values().forEach(object -> sharing.merge(object, 1, Integer::sum));
-            }
+        all.forEach(followed -> followed.survivors = followed.weak.survivors());
+        all.removeIf(followed -> followed.survivors.isEmpty());
+        all.stream().filter(followed -> followed.ids != null).forEach(group -> group.ids.forEach(id -> surviving.put(id, group)));
+        all.forEach(this::rebuild);
+    }
+
+    private void rebuild(Followed followed) {
+        if (followed.weak == null) {
+            return;
         }
-        reachable.forEach((followed, survivors) -> {
-            if (survivors.values().stream().anyMatch(object -> sharing.get(object) <= MAX_SHARING)) {
-                followed.value = followed.weak.rebuild(survivors, format.codec());
-                pace.grow(followed.weight);
-                values.put(new Key(followed.key), followed);
-            }
-        });
-        for (Followed followed : all) {
-            followed.weak = null;
-            followed.bytes = followed.value == null ? null : followed.bytes;
+        followed.value = followed.weak.rebuild(followed.survivors, format.codec());
+        followed.weak = null;
+        followed.survivors = null;
+        if (followed.ids != null) {
+            followed.ids = SharedObjects.groupOf(followed).ids();
+            followed.ids.forEach(surviving::remove);
+            shared.enter(followed);
         }
-        pattern.collected(all);
+        pace.grow(followed.weight);
+        values.put(new Key(followed.key), followed);
     }
 }

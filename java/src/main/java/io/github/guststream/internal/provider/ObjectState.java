@@ -31,11 +31,12 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
         this.format = format;
         copying = settings.copyValues();
         keys = new EqualKeys(store, format, settings.customKeys() || copying && !format.usesCodec());
-        followed = new FollowedValues(store, format, settings.followAll(), maxFollowedBytes);
+        followed = new FollowedValues(store, format, maxFollowedBytes);
     }
 
     @Override
     public synchronized void put(K key, V value) {
+        format.checkKey(key);
         byte[] bytes = keys.resolve(key, true);
         if (copying) {
             store.put(bytes, format.encodeValue(value));

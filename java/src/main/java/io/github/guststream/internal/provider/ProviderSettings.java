@@ -20,12 +20,11 @@ import org.slf4j.LoggerFactory;
  * What a topology's configuration asks of one state.
  *
  * @param copyValues whether only a put stores a value, and each get returns a new copy
- * @param followAll whether values are followed in full even if the bolt seems to put whatever it changes
  * @param kryo whether even a new state uses Kryo or the topology's serializers
  * @param customKeys whether the topology has a serializer for keys, whose bytes then decide which keys are equal
  * @param drop whether a state whose classes have changed is emptied
  */
-public record ProviderSettings(boolean copyValues, boolean followAll, boolean kryo, boolean customKeys, boolean drop) {
+public record ProviderSettings(boolean copyValues, boolean kryo, boolean customKeys, boolean drop) {
     static final String KEY = "topology.state.provider.config";
     private static final Logger LOG = LoggerFactory.getLogger(ProviderSettings.class);
     private static final Pattern TOKEN = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|[\\w.+-]+|\\S");
@@ -53,7 +52,7 @@ public record ProviderSettings(boolean copyValues, boolean followAll, boolean kr
         if (copyValues && followAll) {
             throw new IllegalArgumentException("copyValues and followAll in " + KEY + " exclude each other");
         }
-        return new ProviderSettings(copyValues || ofStorm, followAll, flag(config, "kryo", false) || custom, customKeys,
+        return new ProviderSettings(copyValues || ofStorm, flag(config, "kryo", false) || custom, customKeys,
                 "drop".equals(conf.get("gust.state.on.change")));
     }
 

@@ -4,6 +4,7 @@ package io.github.guststream.internal.provider;
 
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.HashedKeys;
 import io.github.guststream.internal.store.Keys;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ public final class StateFormat {
     public static final String ENCODER = "gust 1";
     private static final Logger LOG = LoggerFactory.getLogger(StateFormat.class);
 
+    final SharedObjects shared = new SharedObjects();
     private final CheckpointStore store;
     private final Codec codec;
     /** Both are null if the codec is used. */
@@ -28,7 +30,7 @@ public final class StateFormat {
 
     private StateFormat(CheckpointStore store, byte[] classes, TopologyContext context, Serializer<Object> keys, Serializer<Object> values) {
         this.store = store;
-        this.codec = new Codec(classes, new Substitutes(context));
+        this.codec = new Codec(classes, new Substitutes(context, shared));
         this.keys = keys;
         this.values = values;
     }
@@ -87,7 +89,26 @@ public final class StateFormat {
         // No bolt can name the class of List.of or Arrays.asList, and an ArrayList is far shorter and can be rescaled.
         boolean privateList = !(key instanceof String) && key instanceof List<?> && key.getClass().getModule().isNamed()
                 && !Modifier.isPublic(key.getClass().getModifiers());
-        return encodeValue(privateList ? new ArrayList<>((List<?>) key) : key);
+        shared.suspend(true);
+        try {
+            return encodeValue(privateList ? new ArrayList<>((List<?>) key) : key);
+        } finally {
+            shared.suspend(false);
+        }
+    }
+
+    /** Refuses a key that could not be found after a restart. */
+    void checkKey(Object key) {
+        try {
+            HashedKeys.check(key);
+        } catch (CodecException e) {
+            throw new IllegalArgumentException("The " + store + " cannot store an entry, because " + e.getMessage() + ".", e);
+        }
+    }
+
+    /** Reports whether a record of {@link SharedObjects} has only the id of another one. The encoding of a group is longer. */
+    boolean isForward(byte[] record) {
+        return record.length < 2 * SharedObjects.ID_LENGTH;
     }
 
     Object decodeKey(byte[] bytes) {
@@ -98,9 +119,20 @@ public final class StateFormat {
         try {
             return usesCodec() ? codec.encode(value) : values.serialize(value);
         } catch (CodecException e) {
-            throw new IllegalArgumentException("The " + store + " cannot store an instance of " + value.getClass().getName() + ", because " + e.getMessage()
-                    + ". Keep that part out of the state or in a transient field, or name a serializer in " + ProviderSettings.KEY + ".", e);
+            throw unstorable(value, e);
         }
+    }
+
+    IllegalArgumentException unstorable(Object value, CodecException e) {
+        Object named = value instanceof SharedObjects.Group group ? group.objects().get(0) : value;
+        return new IllegalArgumentException("The " + store + " cannot store an instance of " + named.getClass().getName() + ", because " + e.getMessage()
+                + ". Keep that part out of the state or in a transient field, or name a serializer in " + ProviderSettings.KEY + ".", e);
+    }
+
+    IllegalArgumentException cannotShare(Object part) {
+        return new IllegalArgumentException("Several entries of the " + store + " hold the same instance of " + part.getClass().getTypeName()
+                + ", and its serializers would restore a copy for each. Give each entry its own, or set copyValues in " + ProviderSettings.KEY
+                + " if that object never changes.");
     }
 
     Object decodeValue(byte[] bytes) {

@@ -28,6 +28,7 @@ final class Substitutes implements Substitution {
     };
 
     private final TopologyContext context;
+    private final SharedObjects shared;
     private final Map<String, Object> bolts = new HashMap<>();
 
     private record StoredTuple(String component, int task, String stream, List<Object> values, Map<Long, Long> anchors) {}
@@ -38,14 +39,16 @@ final class Substitutes implements Substitution {
     /** An inner object's reference to its bolt. Storm does not show the bolt to a provider, so it is known only once such an object was put. */
     private record StoredBolt(String type) {}
 
-    Substitutes(TopologyContext context) {
+    Substitutes(TopologyContext context, SharedObjects shared) {
+        this.shared = shared;
         this.context = context;
     }
 
     @Override
     public Object replace(Object object) {
-        if (!REPLACED.get(object.getClass())) {
-            return object;
+        Object reference = shared.replace(object);
+        if (reference != object || !REPLACED.get(object.getClass())) {
+            return reference;
         } else if (object instanceof TupleImpl tuple) {
             return new StoredTuple(tuple.getSourceComponent(), tuple.getSourceTask(), tuple.getSourceStreamId(), new ArrayList<>(tuple.getValues()),
                     new HashMap<>(tuple.getMessageId().getAnchorsToIds()));
@@ -60,7 +63,9 @@ final class Substitutes implements Substitution {
 
     @Override
     public Object resolve(Record decoded) {
-        if (decoded instanceof StoredTuple tuple) {
+        if (decoded instanceof SharedObjects.Reference reference) {
+            return shared.resolve(reference);
+        } else if (decoded instanceof StoredTuple tuple) {
             return new TupleImpl(context, tuple.values, tuple.component, tuple.task, tuple.stream, MessageId.makeId(tuple.anchors));
         } else if (decoded instanceof StoredStream id) {
             return new GlobalStreamId(id.component, id.stream);

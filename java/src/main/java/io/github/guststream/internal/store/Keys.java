@@ -4,12 +4,14 @@ package io.github.guststream.internal.store;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 
 /** The keys of a state's own records. They begin with a byte that begins neither an encoded value nor an entry of a map. */
 public final class Keys {
     /** The highest number that a map can have. It is the first byte of the keys of its entries. */
     public static final int MAX_MAP = 254;
     private static final byte RECORD = (byte) 0xFF;
+    private static final byte SHARED = 11;
 
     private Keys() {}
 
@@ -32,6 +34,16 @@ public final class Keys {
     /** Returns the key of the content of a large constant, or of a large object from {@code prepare}, that entries have only the name of. */
     public static byte[] namedObject(long name) {
         return ByteBuffer.allocate(2 + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).put(RECORD).put((byte) 10).putLong(name).array();
+    }
+
+    /** Returns the key of an object that several values of a provider's state hold. */
+    public static byte[] shared(String id) {
+        return ByteBuffer.allocate(2 + id.length()).put(RECORD).put(SHARED).put(id.getBytes(StandardCharsets.US_ASCII)).array();
+    }
+
+    /** Reverses {@link #shared}, and returns null for any other key. */
+    public static String sharedId(byte[] key) {
+        return key.length > 2 && isRecord(key) && key[1] == SHARED ? new String(key, 2, key.length - 2, StandardCharsets.US_ASCII) : null;
     }
 
     /** Returns the key of the list of the snapshot's objects that are also values of maps. */

@@ -3,6 +3,7 @@
 package io.github.guststream.internal.trident;
 
 import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.HashedKeys;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
 import java.nio.ByteBuffer;
@@ -34,6 +35,7 @@ final class KeyCodec {
         if (bytes == null) {
             bytes = encode(key);
             if (forWrite) {
+                key.forEach(HashedKeys::check);
                 List<Object> copy = decode(bytes);
                 if (copy.equals(key)) { // An array, for example, equals no copy, and is found by its bytes.
                     index.put(copy, bytes);

@@ -6,6 +6,7 @@ import io.github.guststream.internal.drain.Drain;
 import io.github.guststream.internal.drain.Spouts;
 import io.github.guststream.internal.fast.CommitWhenIdle;
 import io.github.guststream.internal.fast.FastTransport;
+import io.github.guststream.internal.fast.StableGrouping;
 import io.github.guststream.internal.fields.CheckedSpout;
 import io.github.guststream.internal.fields.FieldBolt;
 import io.github.guststream.internal.fields.FieldSettings;
@@ -63,6 +64,7 @@ public final class Extensions {
             protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
                 StormTopology system = super.systemTopologyImpl(conf, topology);
                 KafkaSpouts.configure(conf, system);
+                StableGrouping.install(conf, system);
                 wrap(conf, system, TridentBolt.components(conf, topology));
                 KafkaPositions.wrap(conf, system, id -> FieldSettings.of(conf, id) != null);
                 if (missingForDrain.isEmpty()) {

@@ -3,7 +3,9 @@
 package io.github.guststream.internal.fields;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.github.guststream.internal.analysis.Traits;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -197,31 +200,25 @@ class ApplicationsTest {
                 String::valueOf, 7));
     }
 
-    private static List<String> errorsOfSharing(int increment) {
+    /** Returns a task whose values hold one array, given the classes that the analysis has seen changing. */
+    private static Task sharing(String changingType) {
         Task task = new Task("state");
+        task.traits = new Traits(Set.of(), List.of(), List.of(), List.of(), List.of(changingType), List.of());
         Holder<Map<Integer, Account>> bolt = task.start(new Holder<>(new HashMap<>()));
         long[] shared = new long[1];
-        for (int i = 0; i < TUPLES; i++) {
-            int key = i % 3;
-            task.commit(() -> {
-                Account account = bolt.state.computeIfAbsent(key, k -> new Account(shared));
-                account.visits++;
-                account.shared[0] += increment;
-            });
-        }
-        assertEquals("map, whose values stay on the heap, because several of them hold the same long[]", task.how("state"));
-        return task.errors;
+        task.commit(() -> List.of(1, 2).forEach(key -> bolt.state.put(key, new Account(shared))));
+        task.commit(() -> bolt.state.get(1).visits++);
+        return task;
     }
 
     @Test
-    void aChangingObjectInsideSeveralValuesIsReportedOnce() {
-        List<String> errors = errorsOfSharing(1);
-        assertEquals(1, errors.size(), errors::toString);
-        Task.assertMentions(errors.get(0), "field state", "long[]", "copy");
+    void aChangingObjectInsideSeveralValuesIsSharedAgain() {
+        Holder<Map<Integer, Account>> restored = sharing("[J").start(new Holder<>(new HashMap<>()));
+        assertSame(restored.state.get(1).shared, restored.state.get(2).shared);
     }
 
     @Test
-    void anUnchangingObjectInsideSeveralValuesIsNotReported() {
-        assertEquals(List.of(), errorsOfSharing(0));
+    void anUnchangingObjectInsideSeveralValuesLeavesThemStoredByKey() {
+        assertEquals("map, whose values stay on the heap, because several of them hold the same long[]", sharing(Account.class.getName()).how("state"));
     }
 }

@@ -78,7 +78,7 @@ class KeysTest {
         assertStays(KeyObstacle.LONG, "x".repeat(70_000));
         assertStays(KeyObstacle.JDK_TYPE, new Pair[0]);
         assertStays(KeyObstacle.EQUALITY, new WithoutEquals());
-        task.traits = new Traits(Set.of(), List.of(), List.of(), List.of(Pair.class.getName()), List.of());
+        task.traits = new Traits(Set.of(), List.of(), List.of(), List.of(Pair.class.getName()), List.of(), List.of());
         assertStays(KeyObstacle.DISTINGUISHABLE, new Pair("a", 1));
         task.traits = Traits.of(Traits.Flag.CHANGING_KEYS);
         assertStays(KeyObstacle.CHANGING, new ArrayList<>(List.of("a")));

@@ -3,7 +3,9 @@
 package io.github.guststream.internal.fields;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
+import com.google.protobuf.Timestamp;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
@@ -61,10 +63,8 @@ class WriteMethodsTest {
         return task.errors;
     }
 
-    private static void assertReportedOnce(String method, Consumer<Keeper> change) {
-        List<String> errors = errorsAfter(change);
-        assertEquals(1, errors.size(), errors::toString);
-        Task.assertMentions(errors.get(0), "Bolt count", method, "differ from those on Storm");
+    private static void assertFails(String method, Consumer<Keeper> change) {
+        Task.assertFatal(() -> errorsAfter(change), "Bolt count", method, "differ from those on Storm");
     }
 
     private static Buffered withPending() {
@@ -74,20 +74,28 @@ class WriteMethodsTest {
     }
 
     @Test
-    void aChangeOfAPartIsReported() {
-        assertReportedOnce("Buffered.writeObject", bolt -> bolt.single = withPending());
-        assertReportedOnce("Buffered.writeObject", bolt -> bolt.map.put("a", withPending()));
+    void aChangeOfAPartFailsTheCommit() {
+        assertFails("Buffered.writeObject", bolt -> bolt.single = withPending());
+        assertFails("Buffered.writeObject", bolt -> bolt.map.put("a", withPending()));
     }
 
     @Test
-    void aChangeInsideOneOfTheJdksHoldersIsReported() {
-        assertReportedOnce("Counting.writeReplace", bolt -> bolt.single = List.of(new Counting()));
+    void aChangeInsideOneOfTheJdksHoldersFailsTheCommit() {
+        assertFails("Counting.writeReplace", bolt -> bolt.single = List.of(new Counting()));
     }
 
     @Test
     void aMethodThatChangesNothingIsNotReported() {
         assertEquals(List.of(), errorsAfter(bolt -> bolt.single = new Buffered()));
         assertEquals(List.of(), errorsAfter(bolt -> bolt.single = new Harmless()));
+    }
+
+    @Test
+    void whatTheSerialFormOmitsIsUndone() {
+        Harmless harmless = new Harmless();
+        assertEquals(List.of(), errorsAfter(bolt -> bolt.single = harmless));
+        assertNull(harmless.cachedCopy);
+        assertEquals(List.of(), errorsAfter(bolt -> bolt.single = Timestamp.newBuilder().setSeconds(1).build()));
     }
 
     @Test

@@ -5,7 +5,6 @@ package io.github.guststream.internal.provider;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.apache.storm.state.KeyValueState;
 import org.apache.storm.topology.base.BaseStatefulBolt;
 import org.apache.storm.tuple.Tuple;
@@ -92,36 +90,17 @@ class ObjectStateTest {
         }
     }
 
-    /** Reports whether a value that was put into a large state is still followed after many more puts. */
-    private boolean followsForLong(String config, Consumer<KeyValueState<Integer, Basket>> between) {
-        KeyValueState<Integer, Basket> state = store.open(config, 4 << 20);
-        fill(state, 0, 4 * PutPattern.RECENT_PUTS);
-        between.accept(state);
-        Basket got = state.get(0);
-        Basket[] put = new Basket[10];
-        for (int i = 0; i < put.length; i++) {
-            put[i] = state.get(i + 1);
-            put[i].items.add(i);
-            state.put(i + 1, put[i]);
-        }
-        fill(state, 100, 100 + PutPattern.RECENT_PUTS);
-        assertSame(got, state.get(0));
-        boolean followed = true;
-        for (int i = 0; i < put.length; i++) {
-            assertEquals(List.of(i), state.get(i + 1).items);
-            followed &= put[i] == state.get(i + 1);
-        }
-        return followed;
-    }
-
     @Test
-    void onlyABoltThatAlwaysPutsHasItsValuesReleasedEarly() {
-        assertFalse(followsForLong("", KeyValueState::commit));
-        assertTrue(followsForLong("{\"followAll\": true}", KeyValueState::commit));
-        assertTrue(followsForLong("", state -> {
-            state.get(50).items.add(1);
-            state.commit();
-        }));
+    void aBoltThatBeginsToKeepItsValuesLosesNoChange() {
+        KeyValueState<Integer, Basket> state = store.open("", 4 << 20);
+        fill(state, 1, 20_000);
+        state.commit();
+        Basket kept = new Basket();
+        state.put(0, kept);
+        fill(state, 1, 5000);
+        kept.items.add(1);
+        state.commit();
+        assertEquals(List.of(1), stored("", 0));
     }
 
     @Test
@@ -135,18 +114,6 @@ class ObjectStateTest {
         kept.forEach((key, basket) -> basket.items.add(key));
         state.commit();
         kept.keySet().forEach(key -> assertEquals(List.of(key), stored("", key)));
-    }
-
-    @Test
-    void aSharedConstantDoesNotKeepValuesOnTheHeap() {
-        KeyValueState<Integer, Basket> state = store.open();
-        List<Integer> constant = new ArrayList<>();
-        for (int i = 0; i < 5000; i++) {
-            Basket basket = new Basket();
-            basket.items = constant;
-            state.put(i, basket);
-        }
-        assertNotSame(constant, state.get(0).items);
     }
 
     @Test

@@ -33,6 +33,11 @@ public final class MemoryStore implements Store {
         return next;
     }
 
+    public synchronized void replaceBy(Iterator<Map.Entry<byte[], byte[]>> committed) {
+        durable.clear();
+        committed.forEachRemaining(entry -> durable.put(ByteBuffer.wrap(entry.getKey()), entry.getValue()));
+    }
+
     /** Returns the number of commits that changed something. */
     public synchronized int writes() {
         return writes;
