@@ -86,7 +86,7 @@ func TestASubmitIgnoresOffsetsThatAreOlderThanItsState(t *testing.T) {
 	w.kill()
 	testbed.Must(t, w.Fill(w.ctx, 100))
 	w.step("third", func() {
-		if said := w.submit(earliest); !strings.Contains(said, "even with the strategy EARLIEST") {
+		if said := w.submit(earliest, fmt.Sprint("words.brokers=", w.Broker.Plain, ",127.0.0.1:", closed[0])); !strings.Contains(said, "even with the strategy EARLIEST") {
 			t.Errorf("the submit has not found the empty state: %s", said)
 		}
 	})

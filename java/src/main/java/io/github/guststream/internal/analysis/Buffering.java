@@ -52,7 +52,8 @@ final class Buffering {
     private boolean isDeferred(Trace.Exit exit) {
         Classes classes = flows.classes;
         Role owner = classes.role(exit.owner());
-        boolean startsWork = owner == Role.THREAD && !exit.name().matches("sleep|" + WAITS) || classes.role(exit.site().target().type()) == Role.THREAD;
+        boolean usesThread = owner == Role.THREAD && !exit.name().matches("sleep|" + WAITS);
+        boolean startsWork = usesThread || classes.role(exit.site().target().type()) == Role.THREAD;
         boolean enqueues = owner == Role.CONNECTION && !Classes.isJdk(exit.owner()) && ENQUEUES.matcher(exit.name()).matches();
         if (startsWork || enqueues) {
             return !isCompleted(exit, WAITS);

@@ -34,7 +34,8 @@ record Replay(Flows flows, List<Member> position, List<Member> cursors) {
             return null;
         }
         if (opens.isEmpty()) {
-            boolean iterates = exits.stream().anyMatch(exit -> exit.matches(ITERATES) && isSetUpFor(exit, contentOf(exit).reach(Edge.DATA, Budget.unlimited())));
+            boolean iterates = exits.stream().filter(exit -> exit.matches(ITERATES))
+                    .anyMatch(exit -> isSetUpFor(exit, contentOf(exit).reach(Edge.DATA, Budget.unlimited())));
             return iterates || position.stream().anyMatch(field -> onlyAdvances(field, Set.of())) ? "a fixed list" : null;
         }
         Trace.Exit open = opens.get(0);
@@ -56,7 +57,7 @@ record Replay(Flows flows, List<Member> position, List<Member> cursors) {
     /** A helper that is called in two places may open two files. */
     private boolean hasOneWay(Flows.Method method, Set<Flows.Method> seen) {
         List<FlowCalls.Site> calls = flows.trace.callers.getOrDefault(method, List.of());
-        return calls.isEmpty() || calls.size() == 1 && seen.add(method) && hasOneWay(calls.get(0).caller(), seen);
+        return calls.size() == 1 ? seen.add(method) && hasOneWay(calls.get(0).caller(), seen) : calls.isEmpty();
     }
 
     private static boolean readsConsole(Trace.Exit exit) {
@@ -66,7 +67,11 @@ record Replay(Flows flows, List<Member> position, List<Member> cursors) {
     /** Reports whether a call in {@code open} serves a cursor that is never replaced. The flows do not show what a reader wraps. */
     private boolean isSetUpFor(Trace.Exit exit, Set<Flow> reached) {
         return !exit.site().caller().inExecute() && cursors.stream().filter(cursor -> flows.trace.storesInto(cursor).allMatch(Trace.Store::initializes))
-                .anyMatch(cursor -> opensFile(exit) && !cursor.type().endsWith("Iterator") || reached.contains(flows.writes(cursor)));
+                .anyMatch(cursor -> mayWrap(cursor, exit) || reached.contains(flows.writes(cursor)));
+    }
+
+    private static boolean mayWrap(Member cursor, Trace.Exit exit) {
+        return opensFile(exit) && !cursor.type().endsWith("Iterator");
     }
 
     /** Recognizes an index into the emitted values that only grows, and does not begin at a place that the file has decided. */

@@ -39,7 +39,7 @@ final class Shaping {
         kept.stream().filter(Shaping::isCollection).flatMap(field -> flows.placesOf(field.name())).forEach(barriers::add);
         Stream.concat(trace.keys.stream(), trace.fillings.stream()).filter(key -> isKept(key.container())).forEach(key -> sinks.add(key.key()));
         trace.lengths.stream().filter(length -> endsInKept(length.array().content)).forEach(length -> sinks.add(length.length()));
-        trace.stores.stream().filter(store -> store.initializes() && (kept.contains(store.field()) || endsInKept(store.holder().changes)))
+        trace.stores.stream().filter(Trace.Store::initializes).filter(store -> kept.contains(store.field()) || endsInKept(store.holder().changes))
                 .forEach(store -> sinks.add(store.stored()));
         trace.branches.forEach(Branches::connectChoices);
     }

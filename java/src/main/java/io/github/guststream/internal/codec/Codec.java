@@ -96,7 +96,8 @@ public final class Codec {
 
     /** Reports whether a program can tell a value from a copy of it. */
     public static boolean hasIdentity(Object value) {
-        return !(value instanceof Long || value instanceof String || value instanceof Integer || value == null) && Layout.of(value.getClass()).hasIdentity;
+        boolean isCommon = value instanceof Long || value instanceof String || value instanceof Integer || value == null;
+        return !isCommon && Layout.of(value.getClass()).hasIdentity;
     }
 
     /** Reports whether an object can change, apart from the objects that it holds. One that is stored as another does not count. */

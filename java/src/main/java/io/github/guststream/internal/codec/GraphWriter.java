@@ -172,7 +172,7 @@ final class GraphWriter {
 
     private boolean needsRecord(Object value, Layout layout) {
         if (!codec.prepared.hasBolt()) {
-            boolean isLambda = layout.form == Layout.Form.MARKED && layout.type.isHidden() || StoredLambda.isRebuilt(value);
+            boolean isLambda = layout.type.isHidden() ? layout.form == Layout.Form.MARKED : StoredLambda.isRebuilt(value);
             return isLambda && codec.prepared.storesLambdaCode;
         } else if (layout.container == ContainerType.TREE_SET) {
             return StoredView.isRange((TreeSet<?>) value);
@@ -183,8 +183,8 @@ final class GraphWriter {
     /** Returns what is stored for a view or a lambda. Without a record, a view is stored as a copy. */
     private Object recordOrCopy(Object value, Layout layout) {
         Record stored = null;
-        boolean mayUseRecords = !codec.prepared.hasBolt() || codec.prepared.storesRecords && JdkInternals.areOpen();
-        if (StoredLambda.isRebuilt(value) || mayUseRecords) {
+        boolean mayUseRecords = codec.prepared.storesRecords && JdkInternals.areOpen();
+        if (StoredLambda.isRebuilt(value) || mayUseRecords || !codec.prepared.hasBolt()) {
             records = records == null ? new ViewAndLambdaRecords(codec, numbers) : records;
             stored = records.of(value, openLists);
         }

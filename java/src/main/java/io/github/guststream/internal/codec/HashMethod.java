@@ -150,19 +150,21 @@ record HashMethod(boolean byIdentity, Map<Field, Object> caches, boolean isFixed
         }
 
         private boolean hashesAnIdentity(List<Step> steps) {
-            return IntStream.range(1, steps.size()).anyMatch(i -> (steps.get(i).member.equals(HASH_CODE) || steps.get(i).opcode == STORE_INTO_ARRAY)
-                    && yieldsAnIdentity(steps.get(i - 1)));
+            return IntStream.range(1, steps.size()).filter(i -> steps.get(i).member.equals(HASH_CODE) || steps.get(i).opcode == STORE_INTO_ARRAY)
+                    .anyMatch(i -> yieldsAnIdentity(steps.get(i - 1)));
         }
 
         private boolean yieldsAnIdentity(Step step) {
-            boolean isConstant = step.opcode == LDC || step.opcode == GET_STATIC || step.opcode == CALL_STATIC && step.member.contains("()");
+            boolean isGetter = step.opcode == CALL_STATIC && step.member.contains("()");
+            boolean isConstant = step.opcode == LDC || step.opcode == GET_STATIC || isGetter;
             if (!isConstant || !step.member.endsWith(";")) {
                 return step.member.equals("getClass:()Ljava/lang/Class;");
             }
             String name = step.member.replaceFirst(".*[:)]L(.*);", "$1").replace('/', '.');
             try {
                 Class<?> yielded = Class.forName(name, false, type.getClassLoader());
-                return yielded.isEnum() || yielded != Object.class && hashesByIdentity(yielded);
+                boolean isPlainObject = yielded != Object.class && hashesByIdentity(yielded);
+                return yielded.isEnum() || isPlainObject;
             } catch (ClassNotFoundException | LinkageError e) {
                 return false;
             }

@@ -33,7 +33,8 @@ public final class HashedKeys {
         }
         Layout layout = Layout.of(value.getClass());
         boolean holds = false;
-        if (value instanceof Collection<?> elements && (layout.container != null || PlainData.isHolder(layout.type))) {
+        boolean isListed = layout.container != null || PlainData.isHolder(layout.type);
+        if (value instanceof Collection<?> elements && isListed) {
             for (Object element : elements) {
                 holds |= holdsEnum(element, depth - 1);
             }
@@ -76,7 +77,8 @@ public final class HashedKeys {
     }
 
     private static boolean mayHashByIdentity(Object key) {
-        return holdsEnum(key, MAX_DEPTH) || key != null && HashMethod.of(key.getClass()).byIdentity();
+        boolean hasOnlyIdentity = key != null && HashMethod.of(key.getClass()).byIdentity();
+        return hasOnlyIdentity || holdsEnum(key, MAX_DEPTH);
     }
 
     private static boolean findsItsKeys(Codec codec, byte[] bytes) {

@@ -67,7 +67,8 @@ final class Layout {
         container = ContainerType.of(type);
         form = chooseForm();
         fields = form == Form.FIELDS || form == Form.SERIALIZED ? instanceFields(type) : new Field[0];
-        boolean mayCache = Arrays.stream(fields).anyMatch(f -> !Modifier.isFinal(f.getModifiers()) && (f.getType() == int.class || f.getType() == Integer.class));
+        boolean mayCache = Arrays.stream(fields).filter(f -> !Modifier.isFinal(f.getModifiers()))
+                .anyMatch(f -> f.getType() == int.class || f.getType() == Integer.class);
         hashCaches = mayCache ? HashMethod.of(type).caches() : Map.of();
         immutable = form == Form.ENUM || value != null && value.isImmutable() || SCALARS.contains(type) || type == Class.class
                 || type.getName().startsWith("java.time.") || type.getName().startsWith("java.util.Collections$Empty")
@@ -180,7 +181,7 @@ final class Layout {
 
     /** Reports whether an instance can change, apart from the objects that it holds. */
     boolean canChange() {
-        if (form == Form.FIELDS || form == Form.SERIALIZED && !hasJdkState()) {
+        if (form == Form.SERIALIZED ? !hasJdkState() : form == Form.FIELDS) {
             return Arrays.stream(fields).anyMatch(f -> !hashCaches.containsKey(f) && (f.getModifiers() & (Modifier.FINAL | Modifier.TRANSIENT)) == 0);
         }
         return !immutable && value != ValueType.OPTIONAL && !type.getName().startsWith("java.util.ImmutableCollections");

@@ -88,7 +88,7 @@ final class MapTable {
 
     void foundSharedPart(Object part) {
         cache.pin("several of them hold the same " + part.getClass().getTypeName());
-        if (!Codec.isImmutable(part) && (keepsSharedParts || mayChange(part))) {
+        if (keepsSharedParts ? !Codec.isImmutable(part) : mayChange(part)) {
             needsSnapshots(SharedValues.REASON);
         }
     }

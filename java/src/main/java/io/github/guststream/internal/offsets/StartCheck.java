@@ -45,7 +45,8 @@ final class StartCheck {
         Set<TopicPartition> partitions = parts.subscribed();
         starts.existed(partitions);
         boolean restarted = task.hasStarted();
-        if (partitions.isEmpty() || !restarted && !task.feedsStoredState()) {
+        boolean hasHistory = restarted || task.feedsStoredState();
+        if (partitions.isEmpty() || !hasHistory) {
             return () -> true;
         }
         Map<TopicPartition, OffsetAndMetadata> commits = parts.committed(partitions, LONGEST_WAIT);

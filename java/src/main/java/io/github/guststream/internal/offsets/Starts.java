@@ -44,7 +44,7 @@ final class Starts {
             return false;
         }
         Start.Author author = authorOf(partition, found);
-        return author == Start.Author.STRANGER || author == Start.Author.FORMER_STATE && task.stateIsForeign();
+        return author == Start.Author.FORMER_STATE ? task.stateIsForeign() : author == Start.Author.STRANGER;
     }
 
     /** Returns what the spout sees in place of a commit, which may be null. */

@@ -16,7 +16,7 @@
  * </ol>
  *
  * <p>The connector and Kafka's client come from the topology's JAR, and may be absent or of any version. Only {@code SpoutParts}, {@code Tracker},
- * {@code StartCheck}, {@code Starts}, {@code Committer}, {@code StoredCommits}, {@code TopicIds}, {@code Listings} and {@code Listener} refer to them, and none of them
- * is used before {@code Recognition} has agreed.
+ * {@code StartCheck}, {@code Starts}, {@code Committer}, {@code StoredCommits}, {@code TopicIds}, {@code Listings} and {@code Listener}
+ * refer to them, and none of them is used before {@code Recognition} has agreed.
  */
 package io.github.guststream.internal.offsets;

@@ -2,7 +2,6 @@
 
 package io.github.guststream.internal.provider;
 
-import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -52,7 +52,8 @@ final class Position {
             warnings.accept(new TridentStateError(name, "it starts empty at batch " + txid, "If you expected stored values, look for them with gust state ls,"
                     + " and submit the previous version: Trident numbers its bolts and states again when the graph changes."));
         } else if (last.isTransaction() && txid > last.txid() + 1) {
-            failUnlessAccepted("it lacks the batches " + (last.txid() + 1) + " to " + (txid - 1), "If it was imported, kill the topology and import a newer export.");
+            failUnlessAccepted("it lacks the batches " + (last.txid() + 1) + " to " + (txid - 1),
+                    "If it was imported, kill the topology and import a newer export.");
         }
         if (txid != last.txid()) {
             moveTo(new Batch(last.epoch(), txid));
@@ -68,8 +69,8 @@ final class Position {
     }
 
     private boolean isAccepted(String reason, String remedy) {
-        return acceptances.computeIfAbsent(reason, unused -> halts.apply(name + reason, "Trident state " + name + " cannot go on, because " + reason + ". " + remedy))
-                .getAsBoolean();
+        String text = "Trident state " + name + " cannot go on, because " + reason + ". " + remedy;
+        return acceptances.computeIfAbsent(reason, unused -> halts.apply(name + reason, text)).getAsBoolean();
     }
 
     /** Waits until an operator has accepted that the txids begin again. */

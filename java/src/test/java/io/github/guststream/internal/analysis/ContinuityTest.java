@@ -84,7 +84,8 @@ class ContinuityTest {
 
     private void replays(String name, String members, String open, String nextTuple, String input) {
         bolts.add(name, ("extends BaseRichSpout { %1$s.SpoutOutputCollector out; String f; %2$s public void declareOutputFields(OutputFieldsDeclarer d) {}"
-                + " public void open(Map<String, Object> conf, TopologyContext x, %1$s.SpoutOutputCollector c) { out = c; try { %3$s } catch (Exception e) { } }"
+                + " public void open(Map<String, Object> conf, TopologyContext x, %1$s.SpoutOutputCollector c) {"
+                + " out = c; try { %3$s } catch (Exception e) { } }"
                 + " public void nextTuple() { try { %4$s } catch (Exception e) { } } }").formatted("org.apache.storm.spout", members, open, nextTuple),
                 analysis -> assertEquals(input, new Continuity(analysis).replayed(), name));
     }
@@ -96,7 +97,8 @@ class ContinuityTest {
         String lines = "java.nio.file.Files.readAllLines(java.nio.file.Paths.get(f))";
         String write = "java.nio.file.Files.write(java.nio.file.Paths.get(\"at\"), (\"\" + i).getBytes());";
         replays("Array", words, "", "if (i < words.length) out.emit(new Values(words[i++]), i);", "a fixed list");
-        replays("OfIterator", "List<String> all; Iterator<String> it;", "it = all.iterator();", "if (it.hasNext()) out.emit(new Values(it.next()));", "a fixed list");
+        replays("OfIterator", "List<String> all; Iterator<String> it;", "it = all.iterator();", "if (it.hasNext()) out.emit(new Values(it.next()));",
+                "a fixed list");
         replays("OfReader", "java.io.BufferedReader in;", reader, "out.emit(new Values(in.readLine()));", "a file");
         replays("AllAtOnce", "boolean done;", "", "if (done) return; for (String l : " + lines + ") out.emit(new Values(l)); done = true;", "a file");
         replays("Follows", "int i;", "", "List<String> l = " + lines + "; if (i < l.size()) out.emit(new Values(l.get(i++))); " + write, "a file");
@@ -120,7 +122,8 @@ class ContinuityTest {
     @TestFactory
     Stream<DynamicTest> findsTheBoltsThatHoldAckedInput(@TempDir Path dir) throws IOException {
         String ack = " out.ack(t);";
-        holds("Batch", "List<String> b = new ArrayList<>();", "b.add(k); if (b.size() > 9) { out.emit(new Values(b.toString())); b.clear(); }" + ack, null, "b");
+        holds("Batch", "List<String> b = new ArrayList<>();", "b.add(k); if (b.size() > 9) { out.emit(new Values(b.toString())); b.clear(); }" + ack,
+                null, "b");
         holds("AcksItsBatch", "List<Tuple> b = new ArrayList<>();", "b.add(t); if (b.size() > 9) { for (Tuple each : b) out.ack(each); b.clear(); }", null);
         holds("Numbers", "long n;", "out.emit(new Values(k, ++n));" + ack, null);
         holds("Pool", "ExecutorService pool;", "pool.execute(() -> System.out.println(k));" + ack, "ExecutorService.execute");

@@ -148,7 +148,8 @@ public abstract class SecondJvm {
             assertEquals(run(seed, model), run(seed, stores.stream().map(this::open).toList()), "seed " + seed);
             for (int task = 0; task < TASKS; task++) {
                 List<String> lines = new ArrayList<>();
-                stores.get(task).reopen().entries().forEachRemaining(e -> lines.add(HexFormat.of().formatHex(e.getKey()) + " " + HexFormat.of().formatHex(e.getValue())));
+                stores.get(task).reopen().entries()
+                        .forEachRemaining(e -> lines.add(HexFormat.of().formatHex(e.getKey()) + " " + HexFormat.of().formatHex(e.getValue())));
                 Files.write(dir.resolve(seed + "-" + task), lines);
             }
             run(seed + SEEDS, model).forEach(line -> wanted.append(line).append('\n'));
