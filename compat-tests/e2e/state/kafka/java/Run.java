@@ -109,20 +109,25 @@ final class Run {
     List<String> readThrough(String last, Predicate<String> staysOpen) throws Exception {
         List<String> values = new ArrayList<>();
         await("the record " + last, () -> {
-            spout.nextTuple();
-            Map.Entry<String, Object> tuple = emitted.poll();
-            if (tuple == null) {
-                return false;
+            for (Map.Entry<String, Object> tuple = next(); tuple != null; tuple = next()) {
+                values.add(tuple.getKey());
+                if (staysOpen.test(tuple.getKey())) {
+                    open.put(tuple.getKey(), tuple.getValue());
+                } else {
+                    spout.ack(tuple.getValue());
+                }
+                if (tuple.getKey().equals(last)) {
+                    return true;
+                }
             }
-            values.add(tuple.getKey());
-            if (staysOpen.test(tuple.getKey())) {
-                open.put(tuple.getKey(), tuple.getValue());
-            } else {
-                spout.ack(tuple.getValue());
-            }
-            return tuple.getKey().equals(last);
+            return false;
         });
         return values;
+    }
+
+    private Map.Entry<String, Object> next() {
+        spout.nextTuple();
+        return emitted.poll();
     }
 
     List<String> readThrough(String last) throws Exception {

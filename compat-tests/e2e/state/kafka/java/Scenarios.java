@@ -236,7 +236,8 @@ public final class Scenarios {
 
     static void aPartitionThatAppearsIsReadFromItsBeginning() throws Exception {
         Topic topic = new Topic(0);
-        Run run = new Run(new KafkaSpout<>(topic.config("LATEST").setPartitionRefreshPeriodMs(100).build()), "words-1-100", Map.of());
+        KafkaSpoutConfig<String, String> config = topic.config("LATEST").setProp("metadata.max.age.ms", 100).setPartitionRefreshPeriodMs(100).build();
+        Run run = new Run(new KafkaSpout<>(config), "words-1-100", Map.of());
         topic.addPartition();
         expect(List.of("added"), run.finish("added"));
     }
