@@ -6,6 +6,7 @@ package stormcmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -228,6 +229,9 @@ func (l *JarLine) runSubmitter(ctx context.Context, argv []string) (submitted []
 	stderr.flush()
 	if err != nil {
 		fmt.Fprint(os.Stderr, said.String()) // the program has said why
+		if refusal := cmp.Or(stdout.refusal, stderr.refusal); refusal != "" { // A stack trace has followed it.
+			fmt.Fprintln(os.Stderr, "gust: "+termtext.Harmless(refusal))
+		}
 	}
 	return slices.Concat(stdout.submitted, stderr.submitted), err
 }

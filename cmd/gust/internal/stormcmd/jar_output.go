@@ -17,6 +17,7 @@ var (
 	secretLine    = regexp.MustCompile(`secret payload for MD5-digest: |auth\.payload`)
 	secretValue   = regexp.MustCompile(`(secret payload for MD5-digest: )\S+|(auth\.payload"\s*:\s*")(?:[^"\\]|\\.)*`)
 	submittedLine = regexp.MustCompile(`Finished submitting topology: (\S+)`)
+	refusedLine   = regexp.MustCompile(`Topology submission exception: (.+)`)
 )
 
 // maxLineBytes bounds what is kept of a line without a password.
@@ -28,6 +29,7 @@ type submitLog struct {
 	line      []byte // the current line
 	shown     int    // how much of the line has been passed on
 	submitted []string
+	refusal   string // the reason for which Nimbus has last refused a submit
 }
 
 func (s *submitLog) Write(data []byte) (int, error) {
@@ -51,6 +53,9 @@ func (s *submitLog) Write(data []byte) (int, error) {
 func (s *submitLog) endLine() []byte {
 	if found := submittedLine.FindSubmatch(s.line); found != nil {
 		s.submitted = append(s.submitted, string(found[1]))
+	}
+	if found := refusedLine.FindSubmatch(s.line); found != nil {
+		s.refusal = string(found[1])
 	}
 	rest := secretValue.ReplaceAll(s.line, []byte("${1}${2}*****"))[s.shown:]
 	s.line = nil
