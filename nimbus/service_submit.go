@@ -202,7 +202,8 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 		delete(c.Conf, config.GustKafkaPositionContinued)
 		markBacklog(c.Conf, sub.arrival.Replaces)
 	}
-	sub.arrival.CannotEmpty = multisite.Wanted(c.Conf) && (sub.arrival.Kind != update.Submitted || home != n.cfg.Site.Name)
+	isSubmitAtHome := sub.arrival.Kind == update.Submitted && home == n.cfg.Site.Name
+	sub.arrival.CannotEmpty = multisite.Wanted(c.Conf) && !isSubmitAtHome
 	fit, err := n.replication.CheckStates(ctx, c, sub.arrival)
 	if err != nil {
 		return nil, err

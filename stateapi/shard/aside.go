@@ -52,8 +52,9 @@ func (t *snapshot) setAside(one saved, end uint64) (*saved, error) {
 	}
 	for r, err := range t.store.journal.Read(one.journaledFrom()) {
 		damage, isDamage := errors.AsType[*journal.DamageError](err)
+		isOfAnother := isDamage && damage.Known && damage.Tag != one.ID
 		switch {
-		case isDamage && (!damage.Known || damage.Tag == one.ID):
+		case isDamage && !isOfAnother:
 			one.Damaged = damage.Error()
 		case isDamage:
 		case err != nil:

@@ -7,14 +7,19 @@
 package state
 
 import (
+	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/compat-tests/gustcluster"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/releasedapi"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/client"
 )
 
 func TestStateOutlivesAWipedMasterUnderRunningSupervisors(t *testing.T) {
@@ -47,6 +52,37 @@ func TestStateOutlivesAnOlderBackup(t *testing.T) {
 	if said := w.gust("state", "conflicts"); said != "no conflicts\n" {
 		t.Error(said)
 	}
+}
+
+// The replica of another state tells the supervisor "three" of those that are down.
+func TestATaskWaitsForAnAcceptanceBeforeItStartsEmpty(t *testing.T) {
+	w := newWriter(t, impatient, "one", "two", "three")
+	other, err := client.Open(w.ctx, client.Config{Socket: filepath.Join(w.memory("three"), "state.sock"), Wait: time.Minute},
+		stateapi.Definition{Topology: "alone", Component: "other", Task: 1, Tasks: 1, Shards: 1, Encoder: "bytes"})
+	w.must(err)
+	w.must(errors.Join(other.Put([]byte("a"), []byte("1")), other.Prepare(1), other.Commit(1)))
+	w.whole()
+	w.must(other.Close())
+	w.stop("three")
+	w.open("one")
+	w.commit()
+	w.stop("one", "two")
+	w.replaceMaster("")
+	w.start("three")
+	if early, err := w.dial("three", 15*time.Second); err == nil {
+		w.must(early.Close())
+		t.Fatal("the task has started empty without an acceptance")
+	}
+	opened := make(chan struct{})
+	go func() {
+		defer close(opened)
+		w.open("three")
+	}()
+	w.gust("state", "accept", "alone")
+	<-opened
+	clear(w.truth)
+	w.commit()
+	w.check()
 }
 
 func TestASupervisorReturnsAfterItsStateWasGivenUp(t *testing.T) {

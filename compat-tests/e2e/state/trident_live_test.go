@@ -59,7 +59,7 @@ func TestTridentStateIsExact(t *testing.T) {
 	r.gust("state", "import", r.name, export)
 	r.start("topology.workers=1", onePartition, "transactional.zookeeper.root=/elsewhere")
 	r.await("the halt", func() bool { return strings.Contains(r.gust("topology", r.name), "txids went back") })
-	if _, surpluses = r.totals(); len(surpluses) > 0 {
+	if _, surpluses := r.totals(); len(surpluses) > 0 {
 		t.Fatalf("the halted state has given counts that differ from the txids by %v", surpluses)
 	}
 	r.gust("state", "accept", r.name)

@@ -46,7 +46,8 @@ func Of(conf config.Conf, user *storm.StormTopology) map[string]Basis {
 			b.Provider = own.String(config.TopologyStateProvider, conf.String(config.TopologyStateProvider, ""))
 		}
 		if fields.Covers(id) && !bolt.BoltObject.IsSetShell() {
-			if b.Fields = fields.Components[id]; b.Fields == nil {
+			b.Fields = fields.Components[id]
+			if b.Fields == nil {
 				b.Fields = []string{"auto"}
 			}
 			b.Settings = settingsOf(serialized, config.Merge(conf, own))

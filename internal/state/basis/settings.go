@@ -193,7 +193,8 @@ func meaningOf(o *javaobject.Object) (values []any) {
 			_, isArray := part.Values[field.Name].(*javaobject.Array)
 			_, isObject := part.Values[field.Name].(*javaobject.Object)
 			isNamed := slices.Contains([]string{"value", "pattern", "capturedArgs", "scale", "intVal", "signum", "magnitude"}, field.Name)
-			holdsElements := isCollection && (isArray || isObject)
+			isReference := isArray || isObject
+			holdsElements := isCollection && isReference
 			if !isOfJDK(part.Class) || isNamed || holdsElements {
 				values = append(values, part.Values[field.Name])
 			}
@@ -228,7 +229,8 @@ func (b Basis) ChangedSettings(next Basis) (changes []Change) {
 }
 
 func (b Basis) valueOf(setting string) (value string, known bool) {
-	if value, known = b.Settings[setting]; known || b.Fields == nil || !strings.HasPrefix(setting, KeyPrefix) {
+	value, known = b.Settings[setting]
+	if known || b.Fields == nil || !strings.HasPrefix(setting, KeyPrefix) {
 		return value, known
 	}
 	keys := 0

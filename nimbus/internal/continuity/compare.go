@@ -118,15 +118,18 @@ func Compare(in Input) (v Verdict, _ error) {
 // settle enters into a verdict what the user has chosen for a difference, and reports whether there is such a choice.
 func (in Input) settle(d difference, v *Verdict) bool {
 	accepted := slices.Contains(in.Next.Conf.Strings(config.GustUpdateAccepted), d.name)
+	everAccepted := accepted || in.wasAccepted(d.name)
 	switch {
-	case d.state == nil && (accepted || in.wasAccepted(d.name)):
+	case d.state == nil && everAccepted:
 		v.Accepted = with(v.Accepted, d.name)
 	case d.state == nil:
 		return false
 	case accepted:
 		v.Unfit = with(v.Unfit, d.state.Bolt)
 		v.Warnings = with(v.Warnings, d.what+"; the state continues, as you have accepted")
-	case !in.CannotEmpty && (in.drops() || in.removes(d.state)):
+	case in.CannotEmpty:
+		return false
+	case in.drops() || in.removes(d.state):
 		v.Emptied = with(v.Emptied, d.state.Bolt)
 		v.Warnings = with(v.Warnings, d.what+"; the state starts empty")
 	default:

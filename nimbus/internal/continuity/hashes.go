@@ -23,7 +23,8 @@ func (in Input) StableHash() (bolts []string) {
 		b := in.Next.Bases[bolt]
 		hasProvider := b.Provider != "" && !HasStormsProvider(in.Next, bolt)
 		hasTrident := in.Next.Conf.Bool(config.GustStateTrident, false) && fieldstate.HasTridentState(object.SerializedJava)
-		hasFields := b.Fields != nil && (in.analysed(bolt) == nil || in.keepsFields(bolt))
+		mayKeep := in.analysed(bolt) == nil || in.keepsFields(bolt)
+		hasFields := b.Fields != nil && mayKeep
 		if hasProvider || hasTrident || hasFields {
 			bolts = append(bolts, bolt)
 		}

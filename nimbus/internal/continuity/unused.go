@@ -25,7 +25,8 @@ func (in Input) whyUnused(s *State) string {
 	}
 	provider := in.Next.Bases[bolt].Provider
 	hasChanged := s.Basis != nil && s.Basis.Provider != "" && provider != "" && provider != s.Basis.Provider
-	if state == bolt && (hasChanged || HasStormsProvider(in.Next, bolt)) {
+	isOther := hasChanged || HasStormsProvider(in.Next, bolt)
+	if state == bolt && isOther {
 		return config.TopologyStateProvider + " is not the one that has stored it"
 	}
 	return ""

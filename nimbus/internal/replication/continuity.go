@@ -39,7 +39,8 @@ type Arrival struct {
 // basisOf returns the SetRecord.Basis of a state. It stays as it is unless a task of a running topology uses the state.
 func (s *recordSet) basisOf(w replica.SetRecord) string {
 	t, bolt := s.userOf(w)
-	if t == nil || w.Def.Component == bolt && continuity.HasStormsProvider(t.Code, bolt) {
+	leavesToStorm := t != nil && w.Def.Component == bolt && continuity.HasStormsProvider(t.Code, bolt)
+	if t == nil || leavesToStorm {
 		return w.Basis
 	}
 	return t.Code.Bases[bolt].Text
@@ -82,7 +83,8 @@ func (rc *Controller) compare(ctx context.Context, c *model.Code, known []states
 	if asksOfCommits {
 		c.Conf[config.GustKafkaPositionPrompt] = in.PromptCommits()
 	}
-	if bolts := in.StableHash(); len(bolts) > 0 && (!a.Admitted || c.Conf[config.GustStateStableHash] == nil) {
+	isDecided := a.Admitted && c.Conf[config.GustStateStableHash] != nil
+	if bolts := in.StableHash(); len(bolts) > 0 && !isDecided {
 		c.Conf.SetStrings(config.GustStateStableHash, bolts)
 	}
 	if asksOfFields {
@@ -106,7 +108,8 @@ func (rc *Controller) statesFor(in continuity.Input, running *model.Topology, re
 	snapshot := rc.currentSnapshot()
 	scope := stateapi.Name{Topology: in.Next.Conf.String(config.TopologyName, ""), Owner: in.Next.Submitter()}
 	exists := func(id string) bool {
-		return in.Next.TaskCount(id) > 0 || in.Renamed[id] != "" || running != nil && running.TaskCount(id) > 0
+		runs := running != nil && running.TaskCount(id) > 0
+		return in.Next.TaskCount(id) > 0 || in.Renamed[id] != "" || runs
 	}
 	states := map[string]*continuity.State{}
 	stateOf := func(name, bolt string, tasks int32) *continuity.State {
@@ -123,12 +126,14 @@ func (rc *Controller) statesFor(in continuity.Input, running *model.Topology, re
 	for _, w := range records {
 		s := stateOf(w.Def.Component, w.Bolt, w.Def.Tasks)
 		isLeft := slices.ContainsFunc(w.Gaps, func(g replica.InputGap) bool { return g.IsOpen() && g.Cause == replica.GapUnused })
-		s.InUse = s.InUse || !isLeft && w.Left == ""
+		isCurrent := !isLeft && w.Left == ""
+		s.InUse = s.InUse || isCurrent
 		s.Basis = cmp.Or(basis.Parse(w.Basis), s.Basis)
 		if running == nil {
 			continue
 		}
-		if s.InUse = opensIn(running, s.Bolt, w.Def.Component); s.InUse {
+		s.InUse = opensIn(running, s.Bolt, w.Def.Component)
+		if s.InUse {
 			s.Basis = new(running.Code.Bases[s.Bolt].Basis)
 		}
 	}
@@ -155,7 +160,8 @@ func (rc *Controller) CheckOverrides(ctx context.Context, t *model.Topology, mer
 	next.Conf = maps.Clone(merged)
 	next.Bases = model.BasesOf(merged, next.User)
 	sameTrident := merged.Bool(config.GustStateTrident, false) == t.Code.Conf.Bool(config.GustStateTrident, false)
-	if t.IsDataflow() || sameTrident && maps.EqualFunc(next.Bases, t.Code.Bases, func(a, b model.Basis) bool { return a.Text == b.Text }) {
+	isSame := sameTrident && maps.EqualFunc(next.Bases, t.Code.Bases, func(a, b model.Basis) bool { return a.Text == b.Text })
+	if t.IsDataflow() || isSame {
 		return nil
 	}
 	_, err := rc.compare(ctx, &next, nil, nil, a)

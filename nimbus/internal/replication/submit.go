@@ -129,7 +129,8 @@ func (rc *Controller) CheckStates(ctx context.Context, c *model.Code, a Arrival)
 		return fit, apierr.Invalid("%s: %v", config.GustUpdateRenamed, err)
 	}
 	isDataflow := c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine
-	known, err := rc.knownStates(ctx, c, tasks, func(state string) bool { return (a.Replaces || !isDataflow) && isRenamed(state, renamed, tasks) })
+	mayRename := a.Replaces || !isDataflow
+	known, err := rc.knownStates(ctx, c, tasks, func(state string) bool { return mayRename && isRenamed(state, renamed, tasks) })
 	if err != nil {
 		return fit, err
 	}

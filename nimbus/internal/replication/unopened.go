@@ -35,7 +35,8 @@ type openings struct {
 }
 
 func (o *openings) isDue(now time.Time) bool {
-	return !o.settled && (now.Sub(o.began) < 2*unopenedLater || now.Sub(o.looked) >= unopenedLater)
+	isTime := now.Sub(o.began) < 2*unopenedLater || now.Sub(o.looked) >= unopenedLater
+	return !o.settled && isTime
 }
 
 // followOpenings publishes the unopened states by topology id, until ctx ends.
@@ -77,7 +78,8 @@ func (rc *Controller) lookAtOpenings(ctx context.Context, t *model.Topology, inv
 	}
 	maps.DeleteFunc(lastUse, func(_ string, used int64) bool { return used >= kafkaspout.TimeOf(t.ID)*1000 })
 	o.looked = rc.Now()
-	if o.settled = len(lastUse) == 0; o.settled {
+	o.settled = len(lastUse) == 0
+	if o.settled {
 		o.unopened = nil
 		return
 	}

@@ -96,7 +96,10 @@ func hasTask(t *model.Topology, d *stateapi.Definition) bool {
 		return true
 	}
 	_, here := t.ExecutorOfState(d.Name)
-	return here && (t.IsDataflow() || continuity.WhyUnused(t.Code.Conf, t.Code.System, t.ComponentOfState(d.Component), true, d.Component) == "")
+	if !here {
+		return false
+	}
+	return t.IsDataflow() || continuity.WhyUnused(t.Code.Conf, t.Code.System, t.ComponentOfState(d.Component), true, d.Component) == ""
 }
 
 // IsUnused reports whether t has the bolt of a state, but does not open that state.

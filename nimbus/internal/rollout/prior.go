@@ -30,7 +30,8 @@ import (
 // notePrior records in the proposed version which states it keeps a copy of, and says so. A version with several sites keeps none.
 func (p *proposal) notePrior() {
 	x := p.version
-	if x.Recovers = recoveredBy(p.history, p.target); x.Recovers != "" {
+	x.Recovers = recoveredBy(p.history, p.target)
+	if x.Recovers != "" {
 		x.Converts = true
 		p.warnings = append(p.warnings, fmt.Sprintf("the state of %.200q returns to what it was before version %d, and lacks that version's input",
 			p.history.Current().Prior, p.history.Current().Number))

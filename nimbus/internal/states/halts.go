@@ -22,7 +22,8 @@ func (s *Service) acceptHalts(ctx context.Context, scope relay.Scope, q inspect.
 	}
 	halts, err := s.Halts.Halts(ctx, t)
 	for _, halt := range halts {
-		if err == nil && (q.Component == "" || t.ComponentOfState(q.Component) == halt.Component) {
+		isSelected := q.Component == "" || t.ComponentOfState(q.Component) == halt.Component
+		if err == nil && isSelected {
 			info := &storm.ErrorInfo{Error: halt.Flag, ErrorTimeSecs: int32(time.Now().Unix())}
 			err = s.ClusterFor(t).AddError(ctx, t.ID, kafkaspout.FlagPrefix+halt.Flag, info, 1)
 			count++

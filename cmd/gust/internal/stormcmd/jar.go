@@ -228,7 +228,7 @@ func (l *JarLine) runSubmitter(ctx context.Context, argv []string) (submitted []
 	stdout.flush()
 	stderr.flush()
 	if err != nil {
-		fmt.Fprint(os.Stderr, said.String()) // the program has said why
+		fmt.Fprint(os.Stderr, said.String())                                  // the program has said why
 		if refusal := cmp.Or(stdout.refusal, stderr.refusal); refusal != "" { // A stack trace has followed it.
 			fmt.Fprintln(os.Stderr, "gust: "+termtext.Harmless(refusal))
 		}

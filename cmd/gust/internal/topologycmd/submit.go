@@ -64,8 +64,9 @@ healthy, and fails if it was refused or has been rolled back.`,
 			}
 			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
 			u.update = u.update || u.ifChanged || d.Conf.Bool(config.GustTopologyUpdate, false)
+			needsUpdate := u.keys != "" || u.integerBits != 0 || u.trustKeys || u.noWait
 			switch {
-			case !u.update && (u.keys != "" || u.integerBits != 0 || u.trustKeys || u.noWait):
+			case !u.update && needsUpdate:
 				return command.Usagef("--keys, --integer-bits, --trust-keys and --no-wait need --update")
 			case !u.update && u.dryRun:
 				return dryRun(&s, cmd, d)

@@ -306,7 +306,8 @@ func TestASpoutWithoutItsOffsetsWaitsForAnAcceptance(t *testing.T) {
 	c.deploy(c.running)
 	c.awaitOutput("state-halted", "topology", c.Name, "--json")
 	c.expectSaid(c.gust("topology", c.Name), "has lost its offsets", "gust state accept")
-	if got, want := c.sum([]string{"lengths"})["letters"], c.running.results(c.input)["letters"]; got != want {
+	want := c.running.results(c.input)["letters"]
+	if got := c.sum([]string{"lengths"})["letters"]; got != want {
 		t.Fatalf("the halted spout has changed the sum from %d to %d", want, got)
 	}
 	c.gust("state", "accept", c.Name)
