@@ -84,9 +84,7 @@ func (s siteIntake) Topology(ctx context.Context, d multisite.Delivery, part mul
 		return nil, apierr.AsInvalid(err)
 	}
 	shipped = multisite.Shipped(shipped, nil)
-	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, "")}
-	sub.placement = part.Plan.Placement
-	sub.arrival = s.arrivalOf(d, part)
+	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), placement: part.Plan.Placement, arrival: s.arrivalOf(d, part)}
 	if user := n.peers.Peers()[d.Peer].User; user != "" {
 		sub.owner, sub.principal = user, user
 		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {

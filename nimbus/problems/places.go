@@ -407,6 +407,24 @@ func (s *State) where(t *Topology) monitor.Where {
 // maxStaleAges is the most tasks of a component for which a problem shows the ages of their stale data.
 const maxStaleAges = 3
 
+func (s State) haltProblem(t *Topology) monitor.Problem {
+	return monitor.Problem{
+		Kind: monitor.ProblemStateHalted, Severity: monitor.Critical, Where: s.where(t),
+		What:   fmt.Sprintf("%s of %q would start with empty keyed state", count(s.Unconfirmed, "task"), s.Component),
+		Why:    "the cluster state has lost its record, and a supervisor that may have its data has not returned",
+		Advice: "start the supervisors that are down; if none will return, start empty with: gust state accept " + t.word(),
+	}
+}
+
+func (s State) searchProblem(t *Topology) monitor.Problem {
+	return monitor.Problem{
+		Kind: monitor.ProblemStateRecovering, Severity: monitor.Warning, Where: s.where(t),
+		What:   fmt.Sprintf("the keyed state of %s of %q is being looked for", count(s.Unconfirmed, "task"), s.Component),
+		Why:    "Nimbus has no record of it, and waits for all supervisors to report what they hold",
+		Advice: "start the supervisors that are down; otherwise the tasks start within about a minute",
+	}
+}
+
 func (l check) recovery(t *Topology, s State) {
 	p := monitor.Problem{Kind: monitor.ProblemStateRecovering, Where: s.where(t)}
 	switch {
@@ -426,16 +444,9 @@ func (l check) recovery(t *Topology, s State) {
 				"gust state resolve " + t.word() + " --keep stale"
 		}
 	case s.Halted:
-		p.Kind = monitor.ProblemStateHalted
-		p.Severity = monitor.Critical
-		p.What = fmt.Sprintf("%s of %q would start with empty keyed state", count(s.Unconfirmed, "task"), s.Component)
-		p.Why = "the cluster state has lost its record, and a supervisor that may have its data has not returned"
-		p.Advice = "start the supervisors that are down; if none will return, start empty with: gust state accept " + t.word()
+		p = s.haltProblem(t)
 	case s.Unconfirmed > 0:
-		p.Severity = monitor.Warning
-		p.What = fmt.Sprintf("the keyed state of %s of %q is being looked for", count(s.Unconfirmed, "task"), s.Component)
-		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"
-		p.Advice = "start the supervisors that are down; otherwise the tasks start within about a minute"
+		p = s.searchProblem(t)
 	case len(s.FullDisks) > 0:
 		full := strings.Join(s.FullDisks, ", ")
 		p.Severity = monitor.Warning

@@ -152,7 +152,7 @@ func TestAFirewallDoesNotMakeAFrozenWorkerLookEnded(t *testing.T) {
 	t.Parallel()
 	frozen, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	testbed.Must(t, err)
-	defer frozen.Close()
+	t.Cleanup(func() { testbed.Must(t, frozen.Close()) })
 	f := newFreeze()
 	f.refuseWorkers(t, frozen.Addr().String(), "sup-1")
 	f.expectDead(t, 5)

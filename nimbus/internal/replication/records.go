@@ -205,14 +205,7 @@ func (s *recordSet) liveFor(c replica.Config, byVersion map[int][]replica.Candid
 
 // decide returns the updates that follow from the reports and the current view of the cluster. home is Controller.wantedFor.
 func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool)) []statestore.Update {
-	reported := map[stateapi.Name][]statestore.Report{}
-	for _, r := range reports {
-		reported[r.Def.Name] = append(reported[r.Def.Name], r)
-		s.ensureRecord(r.Def)
-	}
-	for _, claims := range s.claims {
-		s.ensureRecord(claims[0].Def)
-	}
+	reported := s.enter(reports)
 	var steps []statestore.Update
 	byVersion := map[int][]replica.Candidate{}
 	s.heldBack, s.parked = map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
@@ -271,6 +264,19 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		steps = append(steps, step)
 	}
 	return steps
+}
+
+// enter gives a record to each task of a report or a claim, and returns the reports by task.
+func (s *recordSet) enter(reports []statestore.Report) map[stateapi.Name][]statestore.Report {
+	reported := map[stateapi.Name][]statestore.Report{}
+	for _, r := range reports {
+		reported[r.Def.Name] = append(reported[r.Def.Name], r)
+		s.ensureRecord(r.Def)
+	}
+	for _, claims := range s.claims {
+		s.ensureRecord(claims[0].Def)
+	}
+	return reported
 }
 
 // hasCurrentMarks reports whether the fields of a record that follow from its topology are up to date.
