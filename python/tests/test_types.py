@@ -15,11 +15,43 @@ Point = namedtuple("Point", "x y")
 Colour = enum.IntEnum("Colour", "RED")
 FROZEN = [builtins.frozendict({7: (1,)}), builtins.frozendict(a=1)] if hasattr(builtins, "frozendict") else []
 STORED = [
-    *(1, 1.0, True, None, "a", b"a", bytearray(b"a"), range(1, 9, 2), array("q", [1]), (1, [2]), {1}, frozenset([(1,)]), deque([1], 3), {7: 1}),
-    *(Counter("aab"), OrderedDict(b=1, a=2), defaultdict(None, a=1), defaultdict(tuple, a=(1,)), ChainMap({1: 2}, {1: 3}), UserDict({1: 2})),
-    *(UserList([(1,)]), UserString("a"), SimpleNamespace(a={1}), MappingProxyType({1: 2}), Point(1, (2,)), {"$dict": "range", "of": [1]}, *FROZEN),
+    *(
+        1,
+        1.0,
+        True,
+        None,
+        "a",
+        b"a",
+        bytearray(b"a"),
+        range(1, 9, 2),
+        array("q", [1]),
+        (1, [2]),
+        {1},
+        frozenset([(1,)]),
+        deque([1], 3),
+        {7: 1},
+    ),
+    *(
+        Counter("aab"),
+        OrderedDict(b=1, a=2),
+        defaultdict(None, a=1),
+        defaultdict(tuple, a=(1,)),
+        ChainMap({1: 2}, {1: 3}),
+        UserDict({1: 2}),
+    ),
+    *(
+        UserList([(1,)]),
+        UserString("a"),
+        SimpleNamespace(a={1}),
+        MappingProxyType({1: 2}),
+        Point(1, (2,)),
+        {"$dict": "range", "of": [1]},
+        *FROZEN,
+    ),
 ]
-SUBCLASSES = [type("Own", (base,), {})() for base in (int, float, str, bytes, list, dict, tuple, set, deque, Counter, OrderedDict, defaultdict)]
+SUBCLASSES = [
+    type("Own", (base,), {})() for base in (int, float, str, bytes, list, dict, tuple, set, deque, Counter, OrderedDict, defaultdict)
+]
 REFUSED = [*SUBCLASSES, Colour.RED, Decimal(1), defaultdict(lambda: 1), namedtuple("Local", "a")(1), {}.keys(), object()]
 
 

@@ -38,7 +38,9 @@ def _members(value: Any) -> list[Any]:
 def _factory_name(value: defaultdict[Any, Any]) -> str | None:
     factory = value.default_factory
     if factory is not None and factory not in _FACTORIES.values():
-        raise TypeError(f"the state cannot store a defaultdict with the factory {factory!r}; use a type such as int or list, or dict.setdefault")
+        raise TypeError(
+            f"the state cannot store a defaultdict with the factory {factory!r}; use a type such as int or list, or dict.setdefault"
+        )
     return factory and factory.__name__
 
 
@@ -72,7 +74,10 @@ _TAGGED: dict[Any, _Form] = {
     dict: (_pairs, dict),
     OrderedDict: (_pairs, OrderedDict),
     Counter: (_pairs, lambda pairs: Counter(dict(pairs))),
-    defaultdict: (lambda value: [_factory_name(value), _pairs(value)], lambda parts: defaultdict(parts[0] and _FACTORIES[parts[0]], parts[1])),
+    defaultdict: (
+        lambda value: [_factory_name(value), _pairs(value)],
+        lambda parts: defaultdict(parts[0] and _FACTORIES[parts[0]], parts[1]),
+    ),
     deque: (lambda value: [value.maxlen, _items(value)], lambda parts: deque(parts[1], parts[0])),
 }
 _FURTHER: dict[Any, _Form] = {
@@ -89,7 +94,10 @@ _FURTHER: dict[Any, _Form] = {
 }
 _FACTORIES = {kind.__name__: kind for kind in (int, float, str, bool, list, *_TAGGED, *_FURTHER)}
 _READERS = {"$" + kind.__name__: read for kind, (_, read) in _TAGGED.items()}
-_FURTHER_READERS = {kind.__name__: read for kind, (_, read) in _FURTHER.items()} | {"namedtuple": _read_namedtuple, "frozendict": _read_frozendict}
+_FURTHER_READERS = {kind.__name__: read for kind, (_, read) in _FURTHER.items()} | {
+    "namedtuple": _read_namedtuple,
+    "frozendict": _read_frozendict,
+}
 
 
 def _refusal(value: Any, what: str, kinds: str) -> TypeError:
