@@ -92,7 +92,7 @@ _FURTHER: dict[Any, _Form] = {
     MappingProxyType: (_pairs, lambda pairs: MappingProxyType(dict(pairs))),
     **({_FROZENDICT: (_pairs, _read_frozendict)} if _FROZENDICT else {}),
 }
-_FACTORIES = {kind.__name__: kind for kind in (int, float, str, bool, list, *_TAGGED, *_FURTHER)}
+_FACTORIES: dict[str, Any] = {kind.__name__: kind for kind in (int, float, str, bool, list, *_TAGGED, *_FURTHER)}
 _READERS = {"$" + kind.__name__: read for kind, (_, read) in _TAGGED.items()}
 _FURTHER_READERS = {kind.__name__: read for kind, (_, read) in _FURTHER.items()} | {
     "namedtuple": _read_namedtuple,
