@@ -58,7 +58,7 @@ func hasTridentState(topo *storm.StormTopology, component, state string) bool {
 	}
 	id, _, _ := strings.Cut(strings.TrimPrefix(state, component+fieldstate.TridentInfix), "-")
 	serialized := bolt.BoltObject.SerializedJava
-	return bytes.Contains(serialized, []byte("MemoryMapState$Factory")) && bytes.Contains(serialized, append([]byte{0, byte(len(id))}, id...))
+	return fieldstate.HasTridentState(serialized) && bytes.Contains(serialized, append([]byte{0, byte(len(id))}, id...))
 }
 
 // HasStormsProvider reports whether a stateful Java bolt gets its KeyValueState from Storm, and so leaves gust's alone.

@@ -39,8 +39,7 @@ type Arrival struct {
 // basisOf returns the SetRecord.Basis of a state. It stays as it is unless a task of a running topology uses the state.
 func (s *recordSet) basisOf(w replica.SetRecord) string {
 	t, bolt := s.userOf(w)
-	leavesToStorm := t != nil && w.Def.Component == bolt && continuity.HasStormsProvider(t.Code, bolt)
-	if t == nil || leavesToStorm {
+	if t == nil || leavesToStorm(t, bolt, w.Def.Component) {
 		return w.Basis
 	}
 	return t.Code.Bases[bolt].Text
@@ -149,9 +148,13 @@ func (rc *Controller) statesFor(in continuity.Input, running *model.Topology, re
 	return sorted
 }
 
+// leavesToStorm reports whether a state is a bolt's KeyValueState, and that bolt has one of Storm's providers.
+func leavesToStorm(t *model.Topology, bolt, state string) bool {
+	return state == bolt && continuity.HasStormsProvider(t.Code, bolt)
+}
+
 func opensIn(t *model.Topology, bolt, state string) bool {
-	leavesToStorm := state == bolt && continuity.HasStormsProvider(t.Code, bolt)
-	return t.TaskCount(bolt) > 0 && !leavesToStorm && continuity.WhyUnused(t.Code.Conf, t.Code.User, bolt, true, state) == ""
+	return t.TaskCount(bolt) > 0 && !leavesToStorm(t, bolt, state) && continuity.WhyUnused(t.Code.Conf, t.Code.User, bolt, true, state) == ""
 }
 
 // CheckOverrides refuses the conf of a rebalance if the states of its topology would no longer fit.

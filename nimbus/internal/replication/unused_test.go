@@ -62,7 +62,7 @@ func TestAStateThatIsLeftBehindLacksNoReplica(t *testing.T) {
 
 func TestARenumberedTridentStateIsNamed(t *testing.T) {
 	t.Parallel()
-	object := &storm.ComponentObject{SerializedJava: []byte("MemoryMapState$Factory t\x00\x07state12")}
+	object := &storm.ComponentObject{SerializedJava: []byte("org.apache.storm.trident.testing.MemoryMapState$Factory t\x00\x07state12")}
 	topo := &storm.StormTopology{Bolts: map[string]*storm.Bolt{"b-0": {BoltObject: object}}}
 	states := []string{"b-0/trident-state1", "b-0/trident-state12", "b-0/trident-state12-2"}
 	got := unusedStates(config.Conf{config.GustStateTrident: true}, topo, map[string]int32{"b-0": 1}, states, nil, time.Hour)
