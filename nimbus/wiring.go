@@ -60,6 +60,7 @@ func (n *Nimbus) createParts() {
 	}, n.started, n.log)
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
+		Register: filepath.Join(cfg.LocalDir, "nimbus", "state-holders.json"),
 	})
 	n.stateCalls = states.New(states.Config{Site: cfg.Site.Name, Supervisors: cfg.clients.supervisors})
 	n.migration = migration.New(migration.Config{Conf: cfg.Conf, StragglersEvery: cfg.StragglersEvery})

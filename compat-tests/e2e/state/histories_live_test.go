@@ -69,14 +69,33 @@ func TestATaskWaitsForAnAcceptanceBeforeItStartsEmpty(t *testing.T) {
 	w.stop("one", "two")
 	w.replaceMaster("")
 	w.start("three")
-	if early, err := w.dial("three", 15*time.Second); err == nil {
+	w.expectHalt("three")
+}
+
+func TestNimbusRemembersTheHoldersOfAStateAfterALossOfZooKeeper(t *testing.T) {
+	w := newWriter(t, impatient, "one", "two", "three")
+	w.stop("three")
+	w.replicated()
+	w.stop("one", "two")
+	for _, name := range []string{gustcluster.Nimbus, gustcluster.ZooKeeper} {
+		w.site.Daemon(name).Kill()
+	}
+	w.must(os.RemoveAll(w.site.StateDir()))
+	w.start(gustcluster.ZooKeeper, gustcluster.Nimbus, "three")
+	w.expectHalt("three")
+}
+
+// expectHalt checks that the state opens on a machine only after an acceptance, and is empty then.
+func (w *writer) expectHalt(machine string) {
+	w.t.Helper()
+	if early, err := w.dial(machine, 15*time.Second); err == nil {
 		w.must(early.Close())
-		t.Fatal("the task has started empty without an acceptance")
+		w.t.Fatal("the task has started empty without an acceptance")
 	}
 	opened := make(chan struct{})
 	go func() {
 		defer close(opened)
-		w.open("three")
+		w.open(machine)
 	}()
 	w.gust("state", "accept", "alone")
 	<-opened

@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// traces is what the claims on states without a record have shown in one survey.
+// traces is what one survey knows of the states without a record.
 type traces struct {
 	// wiped is true if the cluster state was new when the survey began, so that any topology may have had state.
 	wiped bool
@@ -20,9 +20,12 @@ type traces struct {
 	peers map[stateapi.Name]map[replica.Peer]bool
 	// tasks has the number of tasks of each claimed state, by withoutTask.
 	tasks map[stateapi.Name]int32
+	// registered has the states of this Nimbus's register that may be on supervisors which have not answered.
+	registered []registered
 }
 
 func (s *recordSet) noteTraces() {
+	s.forgetSettled()
 	t := &s.survey.traces
 	for name, claims := range s.claims {
 		for _, c := range claims {
@@ -47,9 +50,12 @@ func (s *recordSet) noteTraces() {
 	}
 }
 
-// mayBeElsewhere reports whether a supervisor that has not answered may have the data of a state of which nobody has told. Either it has
-// held other states, or the other tasks of the bolt have turned up.
+// mayBeElsewhere reports whether a supervisor that has not answered may have the data of a state of which nobody has told. The register
+// may name it, it may have held other states, or the other tasks of the bolt may have turned up.
 func (u *survey) mayBeElsewhere(def stateapi.Definition) bool {
+	if slices.ContainsFunc(u.traces.registered, func(r registered) bool { return r.Name == withoutTask(def.Name) }) {
+		return true
+	}
 	for topology, peers := range u.traces.peers {
 		concerned := u.traces.wiped || topology == topologyOf(def.Name)
 		if concerned && slices.ContainsFunc(slices.Collect(maps.Keys(peers)), u.unanswered) {

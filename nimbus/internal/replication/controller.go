@@ -32,6 +32,8 @@ type Config struct {
 	ListenAddr  string
 	SiteName    string
 	TaskTimeout time.Duration
+	// Register is the path of the register, or is empty for none.
+	Register string
 }
 
 // Deps holds the collaborators of a Controller. They must be set before any method is called.
@@ -140,6 +142,8 @@ type Controller struct {
 	marksChanged chan struct{}
 	// holdingsWanted queues the calls of Holdings.
 	holdingsWanted chan chan<- *model.Holdings
+	// registers has the newest register that is not written yet.
+	registers chan register
 	// snapshot is the result of the last reconciliation. It is nil before the first one.
 	snapshot atomic.Pointer[snapshot]
 	// progress is the last reading of the recoveries' progress. It is nil before the first one.
@@ -164,6 +168,6 @@ type Controller struct {
 func New(cfg Config) *Controller {
 	return &Controller{
 		cfg: cfg, marksChanged: make(chan struct{}, 1), wakeup: make(chan struct{}, 1), holdingsWanted: make(chan chan<- *model.Holdings, 64),
-		needs: needs{until: map[stateapi.Name]time.Time{}},
+		needs: needs{until: map[stateapi.Name]time.Time{}}, registers: make(chan register, 1),
 	}
 }

@@ -60,6 +60,10 @@ func (rc *Controller) Run(ctx context.Context) error {
 		rc.followOpenings(ctx)
 		return nil
 	})
+	group.Go(func() error {
+		rc.writeRegisters(ctx)
+		return nil
+	})
 	group.Go(func() error { return rc.reconcileLoop(ctx) })
 	return group.Wait()
 }
@@ -212,6 +216,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 	s.applied(steps)
 	s.noteAbsences(rc.homeOf, rc.cachedSizes(ctx))
 	rc.publish(s.snapshot())
+	rc.offerRegister(s.register())
 	updateProgress(s.migration, s.records, s.live)
 	rc.answerHoldings(s)
 	rc.reportSteps(steps, s.claims)

@@ -66,7 +66,7 @@ func (rc *Controller) newSurvey(ctx context.Context) (survey, error) {
 	session := time.Duration(rc.cfg.Conf.Int(config.StormZookeeperSessionTimeout, 0)) * time.Millisecond
 	u.rejoinUntil = rc.Now().Add(session + rc.cfg.TaskTimeout)
 	before, err := rc.States.Survey(ctx)
-	u.traces.wiped = before == 0
+	u.traces = traces{wiped: before == 0, registered: rc.readRegister().statesAfter(before)}
 	u.term = max(u.term, before+1)                      // the previous leader's clock may be ahead of this one
 	host, _, _ := net.SplitHostPort(rc.cfg.ListenAddr)  // on loopback, no supervisor on another machine can report
 	if before == 0 && !net.ParseIP(host).IsLoopback() { // a new cluster state looks the same as a wiped one

@@ -96,6 +96,7 @@ func dryRun(s *command.Settings, cmd *cobra.Command, d *submit.Topology) error {
 	if err := nimbus.CheckSubmit(cmd.Context(), conf, d.Name, d.Conf, d.Storm); err != nil {
 		return stormcli.Explain(err)
 	}
+	fmt.Fprintln(cmd.ErrOrStderr(), "Nimbus was not asked whether stored keyed state fits this topology. Add --update for that.")
 	return explainFile(s, cmd, d)
 }
 

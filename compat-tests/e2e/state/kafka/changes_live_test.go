@@ -296,6 +296,17 @@ func TestAFailedVersionLeavesTheStateAsItWas(t *testing.T) {
 	c.await("the removal of the copies", func() bool { return !strings.Contains(c.gust("state", "ls"), "__before") })
 }
 
+func TestAStateHasAGapOnceItsBoltCannotBeStored(t *testing.T) {
+	c := startChanging(t)
+	c.deploy(c.running.with("threads=yes"))
+	c.expectResults()
+	c.expectNoGap()
+	testbed.Must(t, c.Write(c.ctx, "thread"))
+	c.input = append(c.input, "thread")
+	c.awaitOutput("auto could no longer store the fields of its bolt", "state", "ls")
+	c.expectResults()
+}
+
 func TestASpoutWithoutItsOffsetsWaitsForAnAcceptance(t *testing.T) {
 	c := startChanging(t)
 	c.kill()

@@ -44,13 +44,20 @@ public final class Changing {
         String split = edits.get("split");
         builder.setSpout(spout, new KafkaSpout<>(source), number(edits, "spouts"));
         builder.setBolt(split, edits.containsKey("fix") ? new FixedSplit() : new Split(), number(edits, "splits")).shuffleGrouping(spout);
-        builder.setBolt(edits.get("count"), edits.containsKey("times") ? new CountWithTimes(edits) : new Count(edits), number(edits, "counts"))
+        builder.setBolt(edits.get("count"), counter(edits), number(edits, "counts"))
                 .fieldsGrouping(split, new Fields("word")).addConfiguration(Config.TOPOLOGY_TICK_TUPLE_FREQ_SECS, 1);
         builder.setBolt("lengths", new Lengths(edits)).globalGrouping(split).addConfiguration(Config.TOPOLOGY_TICK_TUPLE_FREQ_SECS, 1);
         if (edits.containsKey("sink")) {
             builder.setBolt(edits.get("sink"), new Split()).shuffleGrouping(spout);
         }
         return builder;
+    }
+
+    private static Count counter(Map<String, String> edits) {
+        if (edits.containsKey("threads")) {
+            return new CountWithThreads(edits);
+        }
+        return edits.containsKey("times") ? new CountWithTimes(edits) : new Count(edits);
     }
 
     private static int number(Map<String, String> edits, String key) {
@@ -136,6 +143,26 @@ public final class Changing {
         @Override
         public void declareOutputFields(OutputFieldsDeclarer declarer) {
             declarer.declare(new Fields("novelty"));
+        }
+    }
+
+    /** The word "thread" gives it a value that cannot be stored, which no analysis foresees. */
+    static final class CountWithThreads extends Count {
+        private final Map<String, Object> notes = new HashMap<>();
+
+        CountWithThreads(Map<String, String> edits) {
+            super(edits);
+        }
+
+        @Override
+        public void execute(Tuple tuple, BasicOutputCollector collector) {
+            if (!TupleUtils.isTick(tuple)) {
+                String word = tuple.getString(0);
+                if (notes.put(word, word.equals("thread") ? Thread.currentThread() : word) == null) {
+                    System.out.println("The word " + word + " is new");
+                }
+            }
+            super.execute(tuple, collector);
         }
     }
 
