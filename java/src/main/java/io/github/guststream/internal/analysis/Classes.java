@@ -153,6 +153,14 @@ final class Classes {
         return null;
     }
 
+    /** Is like {@link #resolve} for a lambda. Its interface may declare an inherited default method abstract again, as those of Scala do. */
+    ClassInfo.Method resolveInLambda(String type, Member method) {
+        ClassInfo.Method found = resolve(type, method);
+        boolean isHidden = found != null && methods(type).anyMatch(other ->
+                Modifier.isAbstract(other.access) && other.member.overrides(method) && is(other.member.owner(), found.member.owner()));
+        return isHidden ? null : found;
+    }
+
     /** Returns the instance methods that a type declares or inherits, except constructors and the methods of Object. */
     Stream<ClassInfo.Method> methods(String type) {
         return supertypes(type).stream().map(this::find).filter(Objects::nonNull).flatMap(c -> c.methods().stream())

@@ -216,7 +216,7 @@ final class ForeignCode {
         }
         // A marker interface such as Metric does not say which methods will be called.
         classes.methods(object.lambda != null || object.role() == Role.TOOL ? object.type : type).forEach(method -> {
-            ClassInfo.Method target = classes.resolve(object.type, method.member);
+            ClassInfo.Method target = object.lambda == null ? classes.resolve(object.type, method.member) : classes.resolveInLambda(object.type, method.member);
             if (target == null ? object.lambda != null && Modifier.isAbstract(method.access) : classes.isOwn(target.member.owner())) {
                 object.calledBack = true;
                 List<Node> arguments = method.member.parameters().stream().map(p -> heap.node().add(heap.unknown(object, "", p))).toList();

@@ -279,14 +279,15 @@ final class Interpreter {
 
     /** Calls the method that a type has. The receiver is null for a static method. */
     void dispatch(Call call, Instance receiver, String type) {
-        ClassInfo.Method target = classes.resolve(type, call.method());
+        boolean isLambda = receiver != null && receiver.lambda != null;
+        ClassInfo.Method target = isLambda ? classes.resolveInLambda(type, call.method()) : classes.resolve(type, call.method());
         if (receiver != null) {
             receiver.usedByThread |= call.phase() == Phase.THREAD;
             // Scala's traits forward a call so often that its effect lies beyond the depth to which libraries are followed.
             if (receiver.type.startsWith("scala/collection/mutable/") && Containers.changes(call.method())) {
                 receiver.write(Instance.ELEMENTS, call.phase());
             }
-            if (receiver.lambda != null && target == null) {
+            if (isLambda && target == null) {
                 callLambda(call, receiver);
                 return;
             }

@@ -52,6 +52,17 @@ class NewerJavaTest {
         }
     }
 
+    @Test
+    void aLambdaRunsForAMethodThatItsInterfaceDeclaresAbstractAgain(@TempDir Path dir) throws IOException {
+        ClassLoader files = Bolts.compileWithBase(dir, """
+                interface Boxed { void apply(Object o); default void applyInt(int i) { apply(i); } }
+                interface Plain extends Boxed { void applyInt(int i); default void apply(Object o) { applyInt((Integer) o); } }
+                class B extends Base { long sum; void run(Tuple t, String k) { Plain add = i -> sum += i; add.apply(1); out.emit(new Values(sum)); } }
+                """);
+        List<Finding> changed = Analysis.of(files, "app.B", List.of()).changedFields();
+        assertTrue(changed.stream().anyMatch(finding -> finding.path().equals("sum") && finding.isSelected()), changed.toString());
+    }
+
     /** The table matches names, so a new method can fall under it. JdkMethodsTest must then agree, with all its methods, before the file is recorded. */
     @Test
     void theTableTakesNoNewMethodForKnown() throws IOException {
