@@ -34,7 +34,7 @@ func (c *serverConn) handshake() ([]byte, error) {
 	case isAlert(err):
 		err = classify(err)
 	case errors.Is(err, io.EOF) && c.session.epoch.Load() == 0:
-		err = fmt.Errorf("%w (it may be starting, or require TLS or another certificate)", err)
+		err = fmt.Errorf("%w (it may be starting, require TLS or another certificate, or lack this host in gust.trusted.networks)", err)
 	case err == nil && binary.BigEndian.Uint64(answer[sessionIDOffset:]) != 0:
 		err = c.login.run(c.Conn)
 	}

@@ -31,6 +31,9 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 		}
 	}
 	warnings := append(own.Strings(config.GustStateWarnings), config.TopologyWarnings(own)...)
+	if len(own.Strings(config.GustTrustedNetworks)) > 0 {
+		warnings = append(warnings, config.GustTrustedNetworks+" has no effect in a topology's conf, because each worker gets the list of its supervisor")
+	}
 	warnings = append(warnings, topology.ComponentWarnings(t.Code.User)...)
 	if !n.plugins.Schedules() || !config.JavaScheduled(t.Code.Conf) { // A Java scheduler may read any key.
 		warnings = append(warnings, n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)

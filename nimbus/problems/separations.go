@@ -42,7 +42,7 @@ func (l check) separations(waited map[string]time.Time) {
 			p.Severity = monitor.Critical
 			p.What = fmt.Sprintf("the workers on %s have never connected to the worker on %s:%d", s.Leaves, s.Stays, s.UnconnectedPort)
 			p.Why = "both ends run, but each connection ends at once, and a worker starts no spout or bolt until it has all its connections"
-			p.Advice = "read worker.log on " + s.Leaves + " for the cause; with TLS, the certificate on " + s.Stays +
+			p.Advice = "read worker.log on " + s.Leaves + " and on " + s.Stays + " for the cause; gust.trusted.networks must list both hosts, and with TLS, the certificate on " + s.Stays +
 				" must be valid, trusted, and issued for that name"
 		case l.Now.Sub(s.Seen) > separationLasts:
 			p.Severity = monitor.Notice

@@ -151,7 +151,7 @@ func (sl *Loop) reportLost(before, now model.Verdict) {
 		sl.Log.Warn("supervisor lost", zap.String("node", node), zap.String("host", host))
 		sl.Events.Add(cluster.Event{
 			Kind: cluster.SupervisorLost, Supervisor: node, Host: host,
-			Why: fmt.Sprintf("neither it nor its workers gave a sign of life for %v", sl.Detector.Timeout()),
+			Why: fmt.Sprintf("neither it nor its workers gave a sign of life for at least %v", sl.Detector.Timeout()),
 		})
 	}
 	for worker, wait := range now.Awaited {

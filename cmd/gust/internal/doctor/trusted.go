@@ -80,7 +80,7 @@ func resolve(ctx context.Context, hosts []string) map[string][]netip.Addr {
 	return byHost
 }
 
-// ExamineAccess checks only whether the daemons need trusted networks, in order to start or to serve the running cluster.
+// ExamineAccess checks only which trusted networks the daemons need, in order to start or to serve the running cluster.
 func ExamineAccess(ctx context.Context, in Input) Report {
 	access := DecideAccess(in.Conf, in.Sources, in.Daemons, "")
 	if _, err := trust.Parse(in.Conf.Strings(config.GustTrustedNetworks)); err != nil {
@@ -91,6 +91,8 @@ func ExamineAccess(ctx context.Context, in Input) Report {
 		return NewReport([]Finding{survey(ctx, in).judgeRefusal(ctx, in, access)})
 	case access.LoopbackName != "":
 		return NewReport([]Finding{survey(ctx, in).judgeOneMachine(ctx, in)})
+	case len(access.Open) > 0:
+		return NewReport(survey(ctx, in).judgeList(ctx, in))
 	}
 	return NewReport(nil)
 }
@@ -139,12 +141,7 @@ func (s snapshot) checkAccess(ctx context.Context, in Input, java int) []Finding
 			warn("no authentication on "+p.String(), fmt.Sprintf("anyone on this machine or in %s can %s", strings.Join(trusted.Strings(), ", "), p.Risk), "")
 		}
 		findings[len(findings)-1].Action = "Run \"gust secure init\" to require certificates on every port. See docs/operate/security.md."
-		if left := leftOut(ctx, s.hosts(in.Conf), trusted); len(left) > 0 {
-			findings = append(findings, Finding{
-				Area: Security, Subject: config.GustTrustedNetworks, Verdict: Differs, Detail: "it lacks these machines of the cluster: " + strings.Join(left, ", "),
-				Action: "Add their addresses, unless they connect from others. This line has all machines: " + TrustedLine(ctx, s.hosts(in.Conf)),
-			})
-		}
+		findings = append(findings, s.judgeList(ctx, in)...)
 	}
 	for _, p := range openMetrics(in.Conf, in.Daemons) {
 		warn("no authentication on "+p.String(), "anyone who reaches it can "+p.Risk, "Set "+config.GustMetricsBearerFile+" to require a token.")
@@ -153,6 +150,18 @@ func (s snapshot) checkAccess(ctx context.Context, in Input, java int) []Finding
 		warn("ports that gust cannot close", ports, firewall)
 	}
 	return findings
+}
+
+// judgeList finds the machines that the trusted networks lack.
+func (s snapshot) judgeList(ctx context.Context, in Input) []Finding {
+	left := leftOut(ctx, s.hosts(in.Conf), config.TrustedNetworks(in.Conf))
+	if len(left) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Area: Security, Subject: config.GustTrustedNetworks, Verdict: Differs, Detail: "it lacks these machines of the cluster: " + strings.Join(left, ", "),
+		Action: "Add their addresses, unless they connect from others. This line has all machines: " + TrustedLine(ctx, s.hosts(in.Conf)),
+	}}
 }
 
 // judgeOneMachine covers a conf that names only loopback hosts. Storm serves other machines with such a conf, and so did gust 0.7.0.

@@ -187,7 +187,7 @@ func eventText(e *cluster.Event) string {
 	case s != nil:
 		text += fmt.Sprintf(": tasks %d to %d of %s on %s:%d", s.FirstTask, s.LastTask, s.Component, e.Host, s.Port)
 	case e.Supervisor != "":
-		text += strings.TrimSpace(e.Host + " " + e.Supervisor)
+		text = strings.Join(strings.Fields(text+" "+e.Host+" "+e.Supervisor), " ")
 	case e.Kind == cluster.DrainBegun, e.Kind == cluster.DrainUndone, e.Kind == cluster.HostDrained:
 		text += e.Host
 	}
