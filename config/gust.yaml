@@ -347,6 +347,9 @@ keys:
   - key: gust.state.stable.hash
     checks: [{is: IsStringOrStringList}]
     doc: Nimbus lists in a topology's conf the bolts whose fields groupings use a hash that is the same in every JVM. Do not set it.
+  - key: gust.state.stable.hash.unproven
+    checks: [{is: IsStringOrStringList}]
+    doc: Nimbus lists in a topology's conf those of these bolts whose state was divided by Storm's hash, and must move if they are grouped by an enum. Do not set it.
   - key: gust.kafka.position.prompt
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Object}]
     doc: Nimbus notes in a topology's conf whether each Kafka spout commits its offsets promptly, or why not. Do not set it.

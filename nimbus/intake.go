@@ -95,7 +95,7 @@ func (i intake) storedJar(id string) (string, error) {
 // checkOverrides refuses the conf of a rebalance if the topology's keyed states would no longer fit.
 func (i intake) checkOverrides(ctx context.Context, t *model.Topology, merged config.Conf) error {
 	analyse := i.n.patience.Analyser(func() (string, error) { return i.storedJar(t.ID) })
-	return i.n.replication.CheckOverrides(ctx, t, merged, replication.Arrival{Kind: update.Updated, CannotEmpty: true, Analyse: analyse})
+	return i.n.replication.CheckOverrides(ctx, t, merged, replication.Arrival{Kind: update.Updated, CannotEmpty: true, IsRebalance: true, Analyse: analyse})
 }
 
 // Readmit gives the code of an earlier version a new id. Its conf was completed when it was submitted, so only the checks that depend on the

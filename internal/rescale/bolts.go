@@ -70,13 +70,19 @@ func (r *run) planDivision(ctx context.Context, c *change, part string) error {
 		return c.refuse(err)
 	}
 	c.Keys = format.name
-	c.fill = func(ctx context.Context, to *newStates) (uint64, error) {
-		if err := clocks.start(ctx, to); err != nil {
+	c.fill = r.divide(c, clocks, records, func() placement { return newPlacer(format, c.def.Encoder, c.From, c.To).place })
+	return nil
+}
+
+// divide returns the change.fill that gives each entry to the task that a placement chooses. Each old task gets its own placement.
+func (r *run) divide(c *change, k clocks, records *records, newPlacement func() placement) func(context.Context, *newStates) (uint64, error) {
+	return func(ctx context.Context, to *newStates) (uint64, error) {
+		if err := k.start(ctx, to); err != nil {
 			return 0, err
 		}
 		var entries atomic.Uint64
 		err := r.old.each(ctx, c, func(ctx context.Context, task int, read reading) error {
-			n, err := r.route(ctx, newPlacer(format, c.def.Encoder, c.From, c.To).place, task, clocks.carry(task, records.carry(task, read)), to)
+			n, err := r.route(ctx, newPlacement(), task, k.carry(task, records.carry(task, read)), to)
 			entries.Add(n)
 			return err
 		})
@@ -85,7 +91,6 @@ func (r *run) planDivision(ctx context.Context, c *change, part string) error {
 		}
 		return entries.Load(), records.finish(ctx, to)
 	}
-	return nil
 }
 
 // inferFormat reads some keys of each task, and returns the format that explains why they are there.

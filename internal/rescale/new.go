@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/state/relay"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
 const (
@@ -57,6 +58,9 @@ func (r *run) place(changes []*change, placer *relay.Placer) error {
 func (r *run) stage(ctx context.Context, c *change) error {
 	r.load.SetRouting(c.def.Component, c.routing)
 	r.load.SetBasis(c.def.Component, c.basis)
+	if c.hasStray {
+		r.load.AddGaps(c.def.Component, []replica.InputGap{{Cause: replica.GapScattered}})
+	}
 	for first := 0; first < int(c.To); first += waveTasks {
 		count := min(int(c.To)-first, waveTasks)
 		s := &newStates{first: first, batches: make([]chan []byte, count), prepared: make([]stateapi.Batch, count)}

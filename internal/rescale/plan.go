@@ -29,6 +29,8 @@ type change struct {
 	basis   string
 	// removes is set for a Removal, and edited if that has found anything.
 	removes, edited bool
+	// hasStray is set if a rehash leaves entries on tasks to which their keys may not go.
+	hasStray bool
 	// old has the index in the cut of each old task's state, or absent.
 	old      []int
 	estimate uint64
@@ -44,7 +46,7 @@ const absent = -1
 
 // alters reports whether the states get another number of tasks, another name or other entries.
 func (c *change) alters() bool {
-	return c.From != c.To || c.Renamed != "" || c.edited || c.regroup != nil
+	return c.From != c.To || c.Renamed != "" || c.edited || c.regroup != nil || c.Rehashed
 }
 
 // rename gives the new states the name of another component, or of the same.

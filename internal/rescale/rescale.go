@@ -59,6 +59,8 @@ type Component struct {
 	To      int32  `json:"to"`
 	// Regrouped describes the change of the bolt's grouping for which the entries move, if there is one.
 	Regrouped string `json:"regrouped,omitempty"`
+	// Rehashed is set if the entries move because the bolt is in Target.Rehashed.
+	Rehashed bool `json:"rehashed,omitempty"`
 	// Entries counts the committed entries of the old states.
 	Entries uint64 `json:"entries"`
 	// Removed counts the entries that a Removal has removed.

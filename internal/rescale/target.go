@@ -31,6 +31,8 @@ type Target struct {
 	// Routings has the inputs of its bolts. Unmoved names those whose entries stay on their tasks when their grouping changes.
 	Routings map[string]routing.Inputs
 	Unmoved  []string
+	// Rehashed has the bolts whose entries were placed by hash codes of identities, each with the class of its grouped values.
+	Rehashed map[string]string
 	// Unused reports whether none of its tasks opens a state, although it has the bolt. It may be nil.
 	Unused func(state string) bool
 	// Counts is like Tasks, but never 0.
@@ -63,15 +65,15 @@ func (t *Target) OmitUndone(states []relay.State) {
 // Changes describes what must be done to states so that they fit. The error names a state that is in the way of a renamed one.
 func (t *Target) Changes(states []relay.State) (changes []Component, _ error) {
 	for _, s := range states {
-		name, _, tasks := t.of(s.Component, s.Bolt)
-		c := Component{Component: s.Component, From: s.Tasks, To: cmp.Or(tasks, s.Tasks)}
+		name, part, tasks := t.of(s.Component, s.Bolt)
+		c := Component{Component: s.Component, From: s.Tasks, To: cmp.Or(tasks, s.Tasks), Rehashed: t.Rehashed[boltWithout(name, part)] != ""}
 		if name != s.Component {
 			c.Renamed = name
 		}
 		if _, regroup := t.routingOf(s.Component, s.Bolt, s.Routing, s.Tasks); regroup != nil {
 			c.Regrouped = regroup.String()
 		}
-		fits := c.From == c.To && c.Renamed == "" && c.Regrouped == ""
+		fits := c.From == c.To && c.Renamed == "" && c.Regrouped == "" && !c.Rehashed
 		if fits || slices.Contains(changes, c) {
 			continue
 		}
@@ -111,7 +113,8 @@ func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
 		name, part, tasks := r.Target.of(component, first.Bolt)
 		next, regroup := r.Target.routingOf(component, first.Bolt, first.Routing, first.Tasks)
 		differs := func(s relay.CutState) bool { return s.Component == component && tasks != 0 && s.Tasks != tasks }
-		if name == component && regroup == nil && !slices.ContainsFunc(r.old.states, differs) {
+		class := r.Target.Rehashed[boltWithout(name, part)]
+		if name == component && regroup == nil && class == "" && !slices.ContainsFunc(r.old.states, differs) {
 			continue
 		}
 		c, err := r.newChange(component, tasks)
@@ -125,6 +128,8 @@ func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
 			err = r.planRegroup(ctx, c, regroup, part)
 		case c.From != c.To:
 			err = r.planDivision(ctx, c, part)
+		case class != "":
+			r.planRehash(ctx, c, class, part)
 		default:
 			c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.copyStates(ctx, c, to) }
 		}

@@ -38,6 +38,7 @@ const (
 	GapUnopened  GapCause = "unopened"  // the bolt ran without opening the state
 	GapAbandoned GapCause = "abandoned" // the task went on without storing its fields
 	GapElsewhere GapCause = "elsewhere" // the task ran in another site, and has not brought its state back
+	GapScattered GapCause = "scattered" // entries that were placed by the hash codes of an earlier JVM could not be moved
 	GapSeveral   GapCause = "several"   // gaps with different causes were joined
 )
 
@@ -46,7 +47,7 @@ func (c GapCause) String() string {
 	described := map[GapCause]string{
 		GapLost:      "it began empty after the loss of its last copy",
 		GapRemoved:   "an operator removed it",
-		GapDropped:   "gust.state.on.change: drop removed it",
+		GapDropped:   "a version emptied it, by --remove or gust.state.on.change: drop",
 		GapEmptied:   "its task deleted content that the new version could not restore",
 		GapStale:     "it was continued from stale data",
 		GapImage:     "its only copy was restored from an older disk image",
@@ -57,6 +58,7 @@ func (c GapCause) String() string {
 		GapUnopened:  "its bolt ran without opening it",
 		GapAbandoned: "auto could no longer store the fields of its bolt",
 		GapElsewhere: "its task ran in another site",
+		GapScattered: "hash codes of an earlier JVM have placed entries that could not be moved to the tasks of their keys",
 		GapSeveral:   "there were several causes",
 	}
 	return cmp.Or(described[c], string(c))

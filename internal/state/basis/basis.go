@@ -7,6 +7,7 @@ package basis
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
@@ -25,6 +26,8 @@ type Basis struct {
 	// Settings has a short form of each setting of a bolt with kept fields, by its path in the bolt or by KeyPrefix and its key in the conf.
 	Settings map[string]string         `json:"settings,omitempty"`
 	Feeds    []kafkaspout.Subscription `json:"feeds,omitempty"`
+	// IsStable is true if the stable hash has placed all entries.
+	IsStable bool `json:"stable,omitempty"`
 	// Accepted has the lasting differences that the user has accepted.
 	Accepted []string `json:"accepted,omitempty"`
 }
@@ -40,6 +43,7 @@ func Of(conf config.Conf, user *storm.StormTopology) map[string]Basis {
 			continue
 		}
 		b := Basis{Feeds: feeds[id], Accepted: accepted}
+		b.IsStable = slices.Contains(conf.Strings(config.GustStateStableHash), id) && !slices.Contains(conf.Strings(config.GustStateStableHashUnproven), id)
 		own := topology.ComponentConf(user, id)
 		serialized := bolt.BoltObject.SerializedJava
 		if bytes.Contains(serialized, []byte("org.apache.storm.topology.StatefulBoltExecutor")) {

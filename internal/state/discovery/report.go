@@ -171,3 +171,11 @@ func (c *Component) markKept(named []string, auto bool) (missing []string) {
 	}
 	return missing
 }
+
+// Obstacle returns why auto keeps none of the fields of a bolt although it may have results, or "".
+func (c *Component) Obstacle() string {
+	if i := slices.IndexFunc(c.Fields, func(f Field) bool { return f.How == refused }); i >= 0 {
+		return "its field " + c.Fields[i].Path + " cannot be kept, as " + c.Fields[i].Reason
+	}
+	return c.Refusal
+}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/internal/format/javahash"
@@ -42,6 +43,19 @@ func GroupedByTrident(key []byte) (any, error) {
 		return value, err
 	}
 	return []any{value}, nil
+}
+
+// HasEnum reports whether a key is a constant of an enum class, or a list with one among its elements.
+func HasEnum(key []byte, class string) bool {
+	value, _ := DecodeKey(key, nil) // A key that cannot be decoded has none.
+	values := []any{value}
+	if list, ok := value.(*Node); ok && list.Kind == List {
+		values = list.Items
+	}
+	return slices.ContainsFunc(values, func(element any) bool {
+		n, ok := element.(*Node)
+		return ok && n.enum != "" && n.Class == class
+	})
 }
 
 func groupedElement(value any) (any, error) {

@@ -88,7 +88,7 @@ type CommitRequest struct {
 	Routings map[string]string `json:"routings,omitempty"`
 	// Bases is the same for CutState.Basis.
 	Bases map[string]string `json:"bases,omitempty"`
-	// Gaps has the CutState.Gaps of the imported components.
+	// Gaps has the CutState.Gaps of the imported components, or the gaps that a rescale adds.
 	Gaps map[string][]replica.InputGap `json:"gaps,omitempty"`
 }
 
@@ -260,7 +260,7 @@ func (l *Load) Close(ctx context.Context) {
 	}
 }
 
-// AddGaps notes the gaps that an export has for one of a component's states.
+// AddGaps notes the gaps that an export has for one of a component's states, or that a rescale causes.
 func (l *Load) AddGaps(component string, gaps []replica.InputGap) {
 	if len(gaps) == 0 { // A Nimbus of 0.6.0 refuses a request with gaps.
 		return

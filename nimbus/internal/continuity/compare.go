@@ -49,6 +49,8 @@ type Input struct {
 	Admitted bool
 	// CannotEmpty is true if there is no moment at which Nimbus could empty a state.
 	CannotEmpty bool
+	// IsRebalance is true if only the conf changes, by a command that has no flags for states.
+	IsRebalance bool
 }
 
 // Neighbour is a Kafka spout of another topology.
@@ -102,7 +104,7 @@ func Compare(in Input) (v Verdict, _ error) {
 			continue
 		}
 		continued = append(continued, s)
-		differences = slices.Concat(differences, in.settingDifferences(s), in.feedDifferences(s))
+		differences = slices.Concat(differences, in.settingDifferences(s), in.abandonedFields(s), in.feedDifferences(s))
 	}
 	if in.Kind != update.Reverted {
 		differences = slices.Concat(differences, in.sharedGroups(), in.lackingFields(), in.replayingSpouts())

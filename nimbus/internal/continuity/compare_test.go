@@ -76,6 +76,9 @@ func TestCompare(t *testing.T) {
 	neighbour := func(in *Input) {
 		in.Others = NeighboursOf(codeOf(t, "count", config.Conf{config.TopologyName: "other"}))
 	}
+	unstorable := func(in *Input) {
+		in.Report.Components["count"].Fields = []discovery.Field{{Path: "counts"}, {Path: "notes", How: "refused", Reason: "it holds a thread"}}
+	}
 	replays := func(in *Input) { in.Report.Components["in"].Replays = "a file" }
 	for name, c := range map[string]struct {
 		bolt    string
@@ -90,12 +93,16 @@ func TestCompare(t *testing.T) {
 		"another topic":       {conf: config.Conf{"topics": "y", "group": "h"}},
 		"Storm's own offsets": {conf: config.Conf{"group": "h", config.GustKafkaPosition: false}},
 
-		"forgotten fields":      {conf: config.Conf{config.GustStateFields: nil}, refusal: "leave it behind with --remove count (for storm jar, -c 'gust.update.removed=count')"},
-		"fields left behind":    {conf: config.Conf{config.GustStateFields: nil, removed: "count"}},
-		"fields left earlier":   {conf: config.Conf{config.GustStateFields: nil}, change: func(in *Input) { in.States[0].InUse = false }},
-		"a rollback without it": {conf: config.Conf{config.GustStateFields: nil}, change: func(in *Input) { in.Kind = update.Restored }},
-		"another name":          {bolt: "total", refusal: "--rename 'count=NEW'"},
-		"a rename":              {bolt: "total", change: func(in *Input) { in.Renamed = map[string]string{"count": "total"} }},
+		"forgotten fields":       {conf: config.Conf{config.GustStateFields: nil}, refusal: "leave it behind with --remove count (for storm jar, -c 'gust.update.removed=count')"},
+		"the former fields":      {conf: config.Conf{config.GustStateFields: nil}, refusal: `keep it with -c 'gust.state.fields={"count":"auto"}'`},
+		"a rebalance":            {conf: config.Conf{config.GustStateFields: nil}, change: func(in *Input) { in.IsRebalance = true }, refusal: "behind with -c 'gust"},
+		"auto keeps nothing":     {change: unstorable, refusal: "its field notes cannot be kept, as it holds a thread"},
+		"nothing kept, accepted": {conf: config.Conf{accepted: "count/unkept"}, change: unstorable},
+		"fields left behind":     {conf: config.Conf{config.GustStateFields: nil, removed: "count"}},
+		"fields left earlier":    {conf: config.Conf{config.GustStateFields: nil}, change: func(in *Input) { in.States[0].InUse = false }},
+		"a rollback without it":  {conf: config.Conf{config.GustStateFields: nil}, change: func(in *Input) { in.Kind = update.Restored }},
+		"another name":           {bolt: "total", refusal: "--rename 'count=NEW'"},
+		"a rename":               {bolt: "total", change: func(in *Input) { in.Renamed = map[string]string{"count": "total"} }},
 
 		"more tasks":           {conf: config.Conf{"tasks": int64(3)}, refusal: "gust state rescale t count=3;"},
 		"more tasks, dropped":  {conf: config.Conf{"tasks": int64(3), config.GustStateOnChange: "drop"}, want: model.Fit{Dropped: count}},
@@ -183,6 +190,29 @@ func TestASpoutCommitsPromptlyUnlessABoltHoldsAckedInput(t *testing.T) {
 		change(in.Report.Components["count"])
 		if got := fmt.Sprint(in.PromptCommits()["in"]); !strings.Contains(got, want) {
 			t.Errorf("the verdict is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestOnlyADividedStateOfStormsHashIsUnproven(t *testing.T) {
+	t.Parallel()
+	for i, c := range []struct {
+		state   State
+		verdict Verdict
+		want    string
+	}{
+		{State{Tasks: []int32{3}, InUse: true}, Verdict{}, "[count]"},
+		{State{Tasks: []int32{3}, InUse: true, Basis: &basis.Basis{}}, Verdict{}, "[count]"},
+		{State{Tasks: []int32{3}, InUse: true, Basis: &basis.Basis{IsStable: true}}, Verdict{}, "[]"},
+		{State{Tasks: []int32{1}, InUse: true}, Verdict{}, "[]"},
+		{State{Tasks: []int32{3}}, Verdict{}, "[]"},
+		{State{Tasks: []int32{3}, InUse: true}, Verdict{Dropped: []string{"count"}}, "[]"},
+	} {
+		in := inputOf(t, "count", nil)
+		c.state.Name, c.state.Bolt = "count/fields", "count"
+		in.States = []State{c.state}
+		if got := fmt.Sprint(in.Unproven([]string{"count"}, c.verdict)); got != c.want {
+			t.Errorf("case %d gives %s, want %s", i, got, c.want)
 		}
 	}
 }

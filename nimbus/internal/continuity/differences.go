@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/control/update"
 	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/routing"
 	"github.com/gust-stream/gust/internal/kafkaspout"
@@ -69,6 +70,10 @@ func (in Input) analysed(id string) *discovery.Component {
 func (in Input) settingDifferences(s *State) (found []difference) {
 	bolt := in.nameOf(s)
 	c := in.analysed(bolt)
+	remedy := "restore the old value"
+	if in.Kind == update.Restored {
+		remedy = "stay on the running version"
+	}
 	for _, change := range in.changedSettings(s) {
 		effect := "its kept fields were shaped by the old value"
 		if c == nil {
@@ -82,11 +87,26 @@ func (in Input) settingDifferences(s *State) (found []difference) {
 			values = fmt.Sprintf(" from %s to %s", change.From, change.To)
 		}
 		found = append(found, difference{
-			name: fmt.Sprintf("%s/%s=%s", bolt, setting, change.To), state: s, remedy: "restore the old value",
+			name: fmt.Sprintf("%s/%s=%s", bolt, setting, change.To), state: s, remedy: remedy,
 			what: fmt.Sprintf("the setting %.200s of the bolt %.200q has changed%s, and %s", setting, bolt, values, effect),
 		})
 	}
 	return found
+}
+
+// abandonedFields finds a stored bolt of which auto would keep nothing any more.
+func (in Input) abandonedFields(s *State) []difference {
+	bolt := in.nameOf(s)
+	c := in.analysed(bolt)
+	isStored := s.InUse && s.Name == s.Bolt+fieldstate.Suffix
+	isGivenUp := in.drops() || in.removes(s)
+	if !isStored || isGivenUp || in.Admitted || c == nil || in.keepsFields(bolt) || c.Obstacle() == "" {
+		return nil
+	}
+	return []difference{{
+		name: bolt + "/unkept", remedy: "name its other fields in " + config.GustStateFields,
+		what: fmt.Sprintf("the bolt %.200q would start from zero beside its stored fields, because %.500s", bolt, c.Obstacle()),
+	}}
 }
 
 // feedDifferences finds the spouts that would give a state the records of a topic without the offsets up to which it has them.

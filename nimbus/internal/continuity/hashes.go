@@ -32,6 +32,23 @@ func (in Input) StableHash() (bolts []string) {
 	return bolts
 }
 
+// Unproven returns the value of gust.state.stable.hash.unproven: the bolts among stable that continue a state which Storm's hash has divided.
+func (in Input) Unproven(stable []string, v Verdict) (bolts []string) {
+	for i := range in.States {
+		s := &in.States[i]
+		isEmptied := slices.Contains(v.Dropped, s.Bolt) || slices.Contains(v.Emptied, s.Bolt)
+		isProven := !s.InUse
+		if s.Basis != nil {
+			isProven = s.Basis.IsStable
+		}
+		isDivided := slices.ContainsFunc(s.Tasks, func(tasks int32) bool { return tasks > 1 })
+		if isDivided && !isProven && !isEmptied && slices.Contains(stable, in.nameOf(s)) && in.whyUnused(s) == "" {
+			bolts = with(bolts, in.nameOf(s))
+		}
+	}
+	return bolts
+}
+
 // keepsFields reports whether the analysis has found a kept field in a bolt.
 func (in Input) keepsFields(bolt string) bool {
 	c := in.analysed(bolt)

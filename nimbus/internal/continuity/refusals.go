@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/control/update"
+	"github.com/gust-stream/gust/internal/format/fieldstate"
 	"github.com/gust-stream/gust/internal/format/routing"
 	"github.com/gust-stream/gust/internal/format/termtext"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -32,6 +33,9 @@ func (in Input) refusal(refused []difference) error {
 	}
 	text := fmt.Sprintf("%s. Either %s, or go on all the same with %s", strings.Join(reasons, "; and "), strings.Join(remedies, " and "),
 		in.option("accept", config.GustUpdateAccepted, names))
+	if len(bolts) > 0 {
+		text += ", which leaves the stored entries as they are, and may crash the bolt or give wrong results"
+	}
 	switch {
 	case len(bolts) == 0:
 	case in.CannotEmpty:
@@ -63,6 +67,9 @@ func (in Input) option(flag, key string, values []string) string {
 		list, _ := json.Marshal(values) // They are strings.
 		setting = string(list)
 	}
+	if in.IsRebalance {
+		return "-c " + termtext.ShellWord(key+"="+setting)
+	}
 	return fmt.Sprintf("%s (for storm jar, -c %s)", strings.Join(flags, " "), termtext.ShellWord(key+"="+setting))
 }
 
@@ -70,18 +77,53 @@ func (in Input) removal(state string) string {
 	return fmt.Sprintf("gust state rm %s --component %s --all-machines", termtext.ShellWord(in.topology()), termtext.ShellWord(state))
 }
 
-// refuseUnused returns nil if a state may be left behind.
-func (in Input) refuseUnused(s *State, why string) error {
+// mayBeLeft reports whether a version may run without a state.
+func (in Input) mayBeLeft(s *State) bool {
 	isRollback := in.Kind == update.Restored || in.Kind == update.Reverted
-	if !s.InUse || isRollback || in.removes(s) {
+	return !s.InUse || isRollback || in.removes(s)
+}
+
+// refuseUnused returns nil if a state may be left behind. Its advice covers all states that the version would leave.
+func (in Input) refuseUnused(s *State, why string) error {
+	if in.mayBeLeft(s) {
 		return nil
 	}
-	leave := "leave it behind with " + in.option("remove", config.GustUpdateRemoved, []string{s.Bolt})
+	var bolts []string
+	for i := range in.States {
+		if other := &in.States[i]; other.InUse && in.whyUnused(other) != "" {
+			bolts = with(bolts, other.Bolt)
+		}
+	}
+	leave := "leave it behind with " + in.option("remove", config.GustUpdateRemoved, bolts)
 	if in.Next.TaskCount(in.nameOf(s)) > 0 {
-		return in.refuse(fmt.Sprintf("the state %.200q would be left behind, because %s. Either submit the topology as before, or %s", s.Name, why, leave))
+		return in.refuse(fmt.Sprintf("the state %.200q would be left behind, because %s. Either %s, or %s", s.Name, why, in.keeping(s), leave))
 	}
 	return in.refuse(fmt.Sprintf("the component %.200q has keyed state and is missing from the new version; keep its name, take the state along with %s, or %s",
 		s.Bolt, in.option("rename", config.GustUpdateRenamed, []string{s.Bolt + "=NEW"}), leave))
+}
+
+// keeping says how a version would go on using a state.
+func (in Input) keeping(s *State) string {
+	isTrident := strings.HasPrefix(s.Name, s.Bolt+fieldstate.TridentInfix)
+	switch {
+	case isTrident && !in.Next.Conf.Bool(config.GustStateTrident, false):
+		return "keep it with -c " + config.GustStateTrident + "=true"
+	case s.Name != s.Bolt+fieldstate.Suffix || s.Basis == nil:
+		return "submit the topology as before"
+	}
+	fields := map[string]any{}
+	for i := range in.States {
+		other := &in.States[i]
+		if other.Basis == nil || len(other.Basis.Fields) == 0 || !other.InUse || in.Next.TaskCount(in.nameOf(other)) == 0 {
+			continue
+		}
+		fields[in.nameOf(other)] = other.Basis.Fields
+		if other.Basis.Fields[0] == "auto" {
+			fields[in.nameOf(other)] = "auto"
+		}
+	}
+	setting, _ := json.Marshal(fields) // It has only strings.
+	return "keep it with -c " + termtext.ShellWord(config.GustStateFields+"="+string(setting))
 }
 
 func (in Input) tasksChanged(s *State, before, tasks int32) error {

@@ -40,3 +40,9 @@ func BasesOf(conf config.Conf, user *storm.StormTopology) map[string]Basis {
 	}
 	return all
 }
+
+// SetUnproven lists the bolts whose entries may not be where the stable hash sends their keys. The code must not be shared yet.
+func (c *Code) SetUnproven(bolts []string) {
+	c.Conf.SetStrings(config.GustStateStableHashUnproven, bolts)
+	c.Bases = BasesOf(c.Conf, c.User)
+}

@@ -32,6 +32,11 @@ type Version struct {
 	Converts    bool              `json:"converts,omitempty"`
 	Renamed     map[string]string `json:"renamed,omitempty"`
 	Unconverted string            `json:"unconverted,omitempty"`
+	// Rehashed has the bolts whose entries move to the tasks of the stable hash, each with the class of its grouped values.
+	Rehashed map[string]string `json:"rehashed,omitempty"`
+
+	// Released is when its workers were first allowed to start, in milliseconds since 1970, or 0.
+	Released int64 `json:"released,omitempty"`
 
 	// Inactive and Credentials come with the submit, and are kept until the switch.
 	Inactive    bool              `json:"inactive,omitempty"`

@@ -65,6 +65,9 @@ func (u *survey) mayBeElsewhere(def stateapi.Definition) bool {
 	return u.traces.tasks[withoutTask(def.Name)] == def.Tasks
 }
 
+// Halted returns the tasks that wait for such a supervisor.
+func (rc *Controller) Halted() []stateapi.Name { return rc.currentSnapshot().halted }
+
 // AcceptEmpty lets the tasks of a topology start empty that wait for such a supervisor, and returns their number.
 func (rc *Controller) AcceptEmpty(picks func(stateapi.Name) bool) (count int) {
 	snapshot := rc.currentSnapshot()

@@ -30,8 +30,8 @@ type Arrival struct {
 	Kind update.Kind
 	// Replaces is true if the version converts the states before it starts.
 	Replaces bool
-	// Admitted and CannotEmpty are those of continuity.Input.
-	Admitted, CannotEmpty bool
+	// Admitted, CannotEmpty and IsRebalance are those of continuity.Input.
+	Admitted, CannotEmpty, IsRebalance bool
 	// Analyse analyses the version's code, and asks about some settings of each bolt.
 	Analyse func(ctx context.Context, c *model.Code, settings map[string][]string) (*discovery.Report, error)
 }
@@ -50,7 +50,7 @@ func (rc *Controller) compare(ctx context.Context, c *model.Code, known []states
 	continuity.Verdict, error,
 ) {
 	name := c.Conf.String(config.TopologyName, "")
-	in := continuity.Input{Kind: a.Kind, Next: c, Renamed: renamed, Converts: a.Replaces, Admitted: a.Admitted, CannotEmpty: a.CannotEmpty}
+	in := continuity.Input{Kind: a.Kind, Next: c, Renamed: renamed, Converts: a.Replaces, Admitted: a.Admitted, CannotEmpty: a.CannotEmpty, IsRebalance: a.IsRebalance}
 	var running *model.Topology
 	for _, t := range rc.Model.All() {
 		switch {
@@ -86,6 +86,7 @@ func (rc *Controller) compare(ctx context.Context, c *model.Code, known []states
 	if bolts := in.StableHash(); len(bolts) > 0 && !isDecided {
 		c.Conf.SetStrings(config.GustStateStableHash, bolts)
 	}
+	c.SetUnproven(in.Unproven(c.Conf.Strings(config.GustStateStableHash), v))
 	if asksOfFields {
 		v.Warnings = append(v.Warnings, in.Report.SpoutWarnings()...)
 	}

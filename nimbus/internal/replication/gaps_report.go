@@ -151,7 +151,8 @@ func noteMissed(c *model.Code, missed gapped, dropped []string) {
 		bolt := stateapi.ComponentOf(state.Component, func(id string) bool { return c.User.Bolts[id] != nil })
 		isOwn := state.Topology == name && state.Owner == c.Submitter()
 		isUsed := continuity.WhyUnused(c.Conf, c.User, bolt, c.User.Bolts[bolt] != nil, state.Component) == "" && !continuity.HasStormsProvider(c, bolt)
-		if isOwn && isUsed && !slices.Contains(dropped, bolt) {
+		_, _, isCopy := stateapi.ParsePrior(state.Component)
+		if isOwn && isUsed && !isCopy && !slices.Contains(dropped, bolt) {
 			warnings = append(warnings, fmt.Sprintf("the state %.200q comes back with a gap: it may lack %s. The problem state-gap has the remedies",
 				state.Component, missed[state].gaps[0]))
 			c.Conf[config.GustStateWarnings] = warnings

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/internal/kafkaspout"
 	"github.com/gust-stream/gust/internal/sys/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -76,7 +75,8 @@ func (rc *Controller) lookAtOpenings(ctx context.Context, t *model.Topology, inv
 			}
 		}
 	}
-	maps.DeleteFunc(lastUse, func(_ string, used int64) bool { return used >= kafkaspout.TimeOf(t.ID)*1000 })
+	began := rc.startOf(t)
+	maps.DeleteFunc(lastUse, func(_ string, used int64) bool { return used >= began })
 	o.looked = rc.Now()
 	o.settled = len(lastUse) == 0
 	if o.settled {
@@ -92,6 +92,15 @@ func (rc *Controller) lookAtOpenings(ctx context.Context, t *model.Topology, inv
 		bolt := components[t.ComponentOfState(state)]
 		return bolt == nil || bolt.Executed == 0
 	})
+}
+
+// startOf returns a time, in milliseconds since 1970, after which only the workers of a version have used its states.
+func (rc *Controller) startOf(t *model.Topology) int64 {
+	launched := int64(t.Base.GetLaunchTimeSecs()) * 1000
+	if versions := rc.Model.VersionsOf(t); versions != nil {
+		return max(launched, versions.Current().Released)
+	}
+	return launched
 }
 
 // isUnopened reports whether the bolt of a state has run without it in the version with an id.

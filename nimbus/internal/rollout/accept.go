@@ -39,6 +39,8 @@ type order struct {
 	// sameCode says that only parallelisms change. A plain rollback then passes over the running version, since it would undo nothing else.
 	sameCode bool
 	dryRun   bool
+	// rehashed is that of model.Version.
+	rehashed map[string]string
 }
 
 // clientMark returns the mark by which the submitting command recognizes a version.
@@ -177,7 +179,7 @@ func (c *Controller) accept(ctx context.Context, t *model.Topology, v *model.Ver
 		Number: history.Current().Number + 1, Kind: o.kind, Time: c.Now().UnixMilli(), By: o.by,
 		Client:  clientMark(next.Code),
 		Workers: next.Base.NumWorkers, Executors: next.Base.ComponentExecutors, Blobs: model.NamedBlobs(next.Code.Conf, next.Code.User),
-		Inactive: next.Base.Status == storm.TopologyStatus_INACTIVE,
+		Inactive: next.Base.Status == storm.TopologyStatus_INACTIVE, Rehashed: o.rehashed,
 	}
 	if x.Origin = x.Number; o.target != nil {
 		x.Origin, x.Restores = o.target.Origin, o.target.Number

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -168,6 +169,7 @@ type Scheduling interface {
 // Statistics is what this package needs from package statistics.
 type Statistics interface {
 	AllSites(ctx context.Context, t *model.Topology) (*model.CombinedStats, error)
+	Halts(ctx context.Context, t *model.Topology) ([]problems.Halt, error)
 	Local(ctx context.Context, t *model.Topology) (*stats.Topology, error)
 }
 
@@ -214,6 +216,7 @@ const sweepEvery = 2 * time.Second
 func (c *Controller) Run(ctx context.Context) error {
 	var drivers sync.WaitGroup
 	defer drivers.Wait()
+	drivers.Go(func() { c.followScattered(ctx) })
 	for {
 		var sweep <-chan time.Time
 		if c.Leader.Ready() {

@@ -83,7 +83,7 @@ func conversionOf(t *model.Topology, x *model.Version) rescale.Options {
 	target := &rescale.Target{
 		Tasks: map[string]int32{}, Renamed: map[string]string{}, Node: func(def stateapi.Definition) string { return string(t.NodeOfState(&def)) },
 		Restores: x.Restores > 0, Routings: map[string]routing.Inputs{}, Unmoved: conf.Strings(config.GustStateRegrouped), Counts: map[string]int32{},
-		Unused: func(state string) bool { return replication.IsUnused(t, state) },
+		Unused: func(state string) bool { return replication.IsUnused(t, state) }, Rehashed: x.Rehashed,
 	}
 	for component := range t.FirstTask {
 		target.Routings[component] = t.Code.Routings[component].Inputs
@@ -127,7 +127,7 @@ func (c *Controller) noteConversion(ctx context.Context, p *proposal, o rescale.
 		return nil, fmt.Errorf("%s must be 32 or 64", config.GustUpdateKeysIntegerBits)
 	}
 	// A component may open its first state between now and the switch.
-	x.Converts = x.Converts || len(x.Renamed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
+	x.Converts = x.Converts || len(x.Renamed)+len(x.Rehashed) > 0 || t.Held || slices.ContainsFunc(userComponents(next.Code), func(id string) bool {
 		before := t.TaskCount(id)
 		differs := before != next.TaskCount(id) || regroupOf(t, next, id, id) != ""
 		mayHaveState := before > 0 || stateful == nil || stateful(t, id)
@@ -163,6 +163,9 @@ func describeChange(c rescale.Component) string {
 	}
 	if c.Regrouped != "" {
 		text += " moved to the tasks of its new grouping"
+	}
+	if c.Rehashed {
+		text += " moved to the tasks of a hash that is the same in every JVM"
 	}
 	if c.From != c.To {
 		text += fmt.Sprintf(" divided from %d among %d tasks", c.From, c.To)

@@ -436,6 +436,7 @@ func (d *driver) awaitStop(ctx context.Context, t *model.Topology, v *model.Vers
 		}
 		next := v.Clone()
 		next.Current().Status, next.Current().Awaits, next.Current().Unconverted = update.Starting, nil, failure
+		next.Current().Released = d.Now().UnixMilli()
 		if err := d.save(ctx, d.Store.Batch(), next); err != nil || failure != "" {
 			return err
 		}

@@ -53,6 +53,9 @@ func (d *driver) judge(ctx context.Context, t *model.Topology, v *model.Versions
 	if why := v.Current().Unconverted; why != "" {
 		return d.fail(ctx, t, v, why)
 	}
+	if len(d.scattered(ctx, t)) > 0 && !hasFailedToRehash(v) {
+		return "", d.settle(ctx, t, v, update.Running, "its tuples wait for a further version, with which Nimbus moves keyed state that is grouped by an enum")
+	}
 	l := d.limitsOf(t)
 	e, err := d.observe(ctx, t, v.Current(), l)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -18,6 +19,8 @@ import (
 
 // idleHome has the statistics of a topology whose only executor runs in another site.
 type idleHome struct{ elsewhere stats.Executor }
+
+func (idleHome) Halts(context.Context, *model.Topology) ([]problems.Halt, error) { return nil, nil }
 
 func (idleHome) Local(context.Context, *model.Topology) (*stats.Topology, error) {
 	return &stats.Topology{}, nil

@@ -42,21 +42,30 @@ func (c *Controller) resize(ctx context.Context, t *model.Topology, v *model.Ver
 	if t.IsDataflow() {
 		return update.Plan{}, errors.New("only its program sets the numbers of tasks of a dataflow")
 	}
+	s, err := c.readmitRunning(ctx, t, v, tasks)
+	if err != nil {
+		return update.Plan{}, err
+	}
+	maps.Copy(s.State.Base.ComponentExecutors, executors)
+	s.State.SetCode(s.State.Code)
+	return c.accept(ctx, t, v, s, order{kind: update.Updated, by: byAutoscaling, sameCode: true, dryRun: dryRun})
+}
+
+// readmitRunning returns a copy of the running version, in which some components have other numbers of tasks.
+func (c *Controller) readmitRunning(ctx context.Context, t *model.Topology, v *model.Versions, tasks map[string]int32) (*model.Submission, error) {
 	code, err := c.readCode(ctx, historyOf(t, v).Current())
 	if err == nil {
 		code, err = resized(code, tasks)
 	}
 	if err != nil {
-		return update.Plan{}, err
+		return nil, err
 	}
 	s, err := c.Intake.Readmit(ctx, t, code, update.Reverted) // Its code fits the states, since it is the running one.
 	if err != nil {
-		return update.Plan{}, err
+		return nil, err
 	}
 	s.State.Base.NumWorkers, s.State.Base.ComponentExecutors = t.Base.NumWorkers, maps.Clone(t.Base.ComponentExecutors)
-	maps.Copy(s.State.Base.ComponentExecutors, executors)
-	s.State.SetCode(s.State.Code)
-	return c.accept(ctx, t, v, s, order{kind: update.Updated, by: byAutoscaling, sameCode: true, dryRun: dryRun})
+	return s, nil
 }
 
 // resized changes code, which must not be shared, and returns what follows from it.

@@ -29,6 +29,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/rollout"
 	"github.com/gust-stream/gust/nimbus/internal/states"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -215,6 +216,8 @@ func (others) Errors(context.Context, string, string) ([]*storm.ErrorInfo, error
 func (others) Credentials(context.Context, string) (*storm.Credentials, error) {
 	return &storm.Credentials{}, nil
 }
+
+func (others) Halts(context.Context, *model.Topology) ([]problems.Halt, error) { return nil, nil }
 
 func (others) Local(context.Context, *model.Topology) (*stats.Topology, error) {
 	return &stats.Topology{}, nil

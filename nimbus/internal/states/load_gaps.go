@@ -43,12 +43,20 @@ func (r replaced) gapsAfter(o relay.LoadOptions, q relay.CommitRequest) map[stri
 		case len(o.Components) == 0:
 			after[component] = importedGaps(q.Gaps[component], existed)
 		case existed:
-			after[component] = gaps
+			after[component] = replica.JoinGaps(gaps, scatteredGaps(q.Gaps[component]))
 		default:
 			after[component] = ofRenamed
 		}
 	}
 	return after
+}
+
+// scatteredGaps returns the only gap that a rescale may add, if it is among those that it has asked for.
+func scatteredGaps(asked []replica.InputGap) []replica.InputGap {
+	if gap := (replica.InputGap{Cause: replica.GapScattered}); slices.Contains(asked, gap) {
+		return []replica.InputGap{gap}
+	}
+	return nil
 }
 
 // withPriorGaps gives a state that returns to its copy the gaps of that copy, and takes away those of its emptying.

@@ -49,7 +49,7 @@ func (s *Service) running(scope relay.Scope) *model.Topology {
 	return nil
 }
 
-// usable returns the scopes that match a request, that the caller may use, and of which the site has a record, a report or a claim.
+// usable returns the scopes that match a request, that the caller may use, and of which the site has a record, a report, a claim or a halted task.
 func (s *Service) usable(ctx context.Context, asked relay.Scope) ([]relay.Scope, error) {
 	records, _, err := s.Store.Records(ctx)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *Service) usable(ctx context.Context, asked relay.Scope) ([]relay.Scope,
 			known[relay.Scope{Topology: c.Topology, Owner: c.Owner}] = true
 		}
 	}
-	for name := range claims {
+	for _, name := range slices.AppendSeq(slices.Clone(s.Replication.Halted()), maps.Keys(claims)) {
 		known[scopeOf(name)] = true
 	}
 	maps.DeleteFunc(known, func(scope relay.Scope, _ bool) bool {

@@ -92,6 +92,7 @@ type Replication interface {
 	CheckUserOf(ctx context.Context, home, name, user string) error
 	ClaimNameOf(ctx context.Context, home, name, user string) error
 	CommitLoad(ctx context.Context, load statestore.Load) error
+	Halted() []stateapi.Name
 	Need(topology, owner string)
 }
 

@@ -107,7 +107,8 @@ func (st *Cache) FieldNotices(ctx context.Context, t *model.Topology) (notices [
 
 // Halts returns the reasons for which tasks in this site wait for an operator. Each ends with its worker's session, or when its flag is set.
 func (st *Cache) Halts(ctx context.Context, t *model.Topology) (halts []problems.Halt, _ error) {
-	if !t.Code.Conf.Bool(config.GustStateTrident, false) && !kafkaspout.FeedsState(t.Code.Conf, t.Code.User) {
+	isUnproven := t.Code.Conf[config.GustStateStableHashUnproven] != nil
+	if !isUnproven && !t.Code.Conf.Bool(config.GustStateTrident, false) && !kafkaspout.FeedsState(t.Code.Conf, t.Code.User) {
 		return nil, nil
 	}
 	faulty, err := st.Store.Faulty(ctx, t.ID)

@@ -77,7 +77,7 @@ func shapingChanges(round int) []string {
 }
 
 // otherSources has changes after which a bolt would have another state or other input.
-var otherSources = []string{"group=second", "gust.state.fields=", "count=tally"}
+var otherSources = []string{"group=second", "gust.state.fields=", "count=tally", "unstorable=yes"}
 
 type changing struct {
 	*words

@@ -54,7 +54,9 @@ public final class Changing {
     }
 
     private static Count counter(Map<String, String> edits) {
-        if (edits.containsKey("threads")) {
+        if (edits.containsKey("unstorable")) {
+            return new CountWithItsThread(edits);
+        } else if (edits.containsKey("threads")) {
             return new CountWithThreads(edits);
         }
         return edits.containsKey("times") ? new CountWithTimes(edits) : new Count(edits);
@@ -146,6 +148,23 @@ public final class Changing {
         }
     }
 
+    /** The analysis finds a field that holds results and cannot be stored, so auto keeps none. */
+    static final class CountWithItsThread extends Count {
+        private final Map<String, Object> notes = new HashMap<>();
+
+        CountWithItsThread(Map<String, String> edits) {
+            super(edits);
+        }
+
+        @Override
+        public void execute(Tuple tuple, BasicOutputCollector collector) {
+            if (notes.put(tuple.getSourceStreamId(), tuple.size() > 0 ? Thread.currentThread() : "none") == null) {
+                System.out.println("The stream is new");
+            }
+            super.execute(tuple, collector);
+        }
+    }
+
     /** The word "thread" gives it a value that cannot be stored, which no analysis foresees. */
     static final class CountWithThreads extends Count {
         private final Map<String, Object> notes = new HashMap<>();
@@ -154,11 +173,19 @@ public final class Changing {
             super(edits);
         }
 
+        private static Object threadByReflection() {
+            try {
+                return Class.forName("java.lang.Thread").getMethod("currentThread").invoke(null);
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
         @Override
         public void execute(Tuple tuple, BasicOutputCollector collector) {
             if (!TupleUtils.isTick(tuple)) {
                 String word = tuple.getString(0);
-                if (notes.put(word, word.equals("thread") ? Thread.currentThread() : word) == null) {
+                if (notes.put(word, word.equals("thread") ? threadByReflection() : word) == null) {
                     System.out.println("The word " + word + " is new");
                 }
             }

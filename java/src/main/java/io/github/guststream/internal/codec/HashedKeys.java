@@ -44,7 +44,7 @@ public final class HashedKeys {
             }
             if (holds && HashMethod.of(layout.type).isFixed()) {
                 throw new CodecException(CodecException.Problem.UNSUPPORTED, "its key of the class " + layout.type.getName()
-                        + " computes its hash code from that of an enum when it is created, so no key would find it after a restart");
+                        + " computes its hash code from that of an enum when it is created, so no key would find it after a restart; compute it in hashCode");
             }
         }
         return holds;

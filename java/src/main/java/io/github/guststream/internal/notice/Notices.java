@@ -21,6 +21,11 @@ public final class Notices {
         cluster = report;
     }
 
+    /** Reports whether a notice needs no collector. That begins shortly after the executors have started. */
+    public static boolean areDirect() {
+        return cluster != null;
+    }
+
     /** Reports what a regional spout reads, and returns false if the worker cannot do that yet. */
     public static boolean sendSource(String component, String text) {
         BiConsumer<String, Throwable> report = cluster;
