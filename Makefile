@@ -27,7 +27,7 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Only two areas install packages on a Debian root, and three need few or none of the parts for live tests.
 MANUAL_PARTS := $(if $(filter-out manual kubernetes,$(AREA)),,debian-root test-dist) $(if $(filter-out manual,$(AREA)),,released-dist) $(if $(filter-out kubernetes,$(AREA)),,kubernetes zookeeper jres)
-LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts spark crawler)
+LIVE_PARTS := $(if $(filter checks fuzz kubernetes,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kafka-older kdc s3 jres flink-table connector-parts spark crawler compilers)
 # The benchmarks on Kubernetes need root, and so do their parts.
 KUBERNETES_BENCH_PARTS := $(if $(filter 0,$(shell id -u)),debian-root test-dist kubernetes)
 
@@ -38,7 +38,7 @@ RARE_GC := GOGC=off GOMEMLIMIT=1GiB
 SETUP :=
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm2 storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark crawler topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist released-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm2 storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kafka-older kdc s3 flink flink-table oracles connector-parts spark crawler compilers topologies multilang-children jres ui ui-modules ui-test ui-picture demo dist test-dist released-dist debian-root helm kubernetes check test test-rest ci test-all test-libraries test-binary test-parts ci-packages ci-go-parts ci-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -107,6 +107,10 @@ oracles: setup ## install Apache Avro, Java's Protobuf, pyarrow and DuckDB, with
 crawler: setup ## lay out StormCrawler from Maven, for the soak
 	@[ -d build/crawler ] || scripts/maven-jars build/crawler $(addprefix --without=,org.apache.storm org.apache.logging.log4j org.slf4j org.seleniumhq.selenium) \
 		com.digitalpebble.stormcrawler:storm-crawler-core:2.4 com.google.guava:guava:31.1-jre
+
+compilers: setup ## lay out the compilers of Kotlin and Scala from Maven, for the live tests of stored values
+	@[ -d build/compilers/kotlin ] || scripts/maven-jars build/compilers/kotlin org.jetbrains.kotlin:kotlin-compiler:2.4.21
+	@[ -d build/compilers/scala ] || scripts/maven-jars build/compilers/scala org.scala-lang:scala3-compiler_3:3.9.0
 
 spark: setup ## lay out Apache Spark from Maven, for the live tests of Parquet files
 	@[ -f build/connectors/spark/spark-sql_2.13-$(SPARK_VERSION).jar ] || scripts/maven-jars build/connectors/spark --without=org.rocksdb \
