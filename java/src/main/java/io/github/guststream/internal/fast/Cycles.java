@@ -3,10 +3,12 @@
 package io.github.guststream.internal.fast;
 
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.storm.generated.StormTopology;
 import org.apache.storm.utils.Utils;
@@ -51,6 +53,10 @@ final class Cycles {
             });
         }
         return found;
+    }
+
+    boolean exist() {
+        return Arrays.stream(byTask).anyMatch(Objects::nonNull);
     }
 
     /** Returns the tasks of a task's cycle, or null if it is on none. */

@@ -169,6 +169,10 @@ final class FastWorker {
         return Outgoing.of(tuple, task, serializer.get().serialize(tuple));
     }
 
+    boolean hasCycles() {
+        return cycles != null && cycles.exist();
+    }
+
     /** Returns the tasks of a task's cycle of bolts, or null. */
     int[] cycleOf(int task) {
         return cycles == null ? null : cycles.of(task);

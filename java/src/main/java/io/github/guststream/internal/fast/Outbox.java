@@ -61,6 +61,7 @@ final class Outbox extends ExecutorTransfer {
     private volatile int pausedFor;
     /** The tasks of the executor's cycle, or null. */
     private final int[] ownCycle;
+    private final boolean hasCycles;
     /** Counts, by task of that cycle, the tuples that have passed its back-pressure since it last had room. */
     private final Map<Integer, Integer> forced = new ConcurrentHashMap<>();
     /** Counts the messages for ackers among {@code pending}. */
@@ -76,6 +77,7 @@ final class Outbox extends ExecutorTransfer {
         ownQueue = queue;
         ownSignal = queue.signal;
         ownCycle = worker.cycleOf(queue.firstTask);
+        hasCycles = worker.hasCycles();
         pending = executor.getPendingEmits();
         debug = executor.getIsDebug();
         alwaysSerialize = Boolean.TRUE.equals(executor.getTopoConf().get(Config.TOPOLOGY_TESTING_ALWAYS_TRY_SERIALIZE));
@@ -87,12 +89,14 @@ final class Outbox extends ExecutorTransfer {
             inspect(tuple, task);
         }
         ExecutorQueue queue = worker.queueOf(task);
+        boolean isPressed = queue == null && worker.pressure(task) != Pressure.NONE;
         if (queue == null) {
-            sendRemote(tuple, task);
+            sendRemote(tuple, task, isPressed);
         } else if (postponed.get() > 0 || !offerLocal(queue, task, tuple)) {
             postpone(tuple, task);
         }
-        if (mustPauseFor(task)) {
+        boolean mayPause = isPressed || hasCycles;
+        if (mayPause && mustPauseFor(task)) {
             pause(task);
         }
     }
@@ -206,9 +210,9 @@ final class Outbox extends ExecutorTransfer {
         }
     }
 
-    private void sendRemote(TupleImpl tuple, int task) {
+    private void sendRemote(TupleImpl tuple, int task, boolean isPressed) {
         TaskMessage message = worker.serialize(tuple, task);
-        if (!awaitRoom(task)) {
+        if (isPressed && !awaitRoom(task)) {
             worker.member.links.dropped.add(); // An inquiry finds its trees to be lost.
         } else if (postponed.get() > 0 || !offerRemote(message)) {
             postpone(new Postponed(tuple, message, false, worker.held), task);
