@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// scatteredPrefix begins the text of that halt, and the class follows it. Java's class StableGrouping has the same.
+	// scatteredPrefix begins the text of that halt, and the class follows it. Java's class ScatteredState has the same.
 	scatteredPrefix = "Its state was divided by the hash codes of an earlier JVM, for values of "
 	scatteredPoll   = 3 * time.Second
 )

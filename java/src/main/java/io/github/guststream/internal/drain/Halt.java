@@ -32,11 +32,6 @@ public final class Halt implements BooleanSupplier {
         flag = "accepted-" + Integer.toHexString((component + "\n" + cause).hashCode());
     }
 
-    /** Reports whether it is too early for a halt that has no collector to report through. */
-    public static boolean needsCollector() {
-        return Flags.areAvailable() && !Notices.areDirect();
-    }
-
     /** Reports whether an operator has accepted the halt, and otherwise makes it known. It is cheap enough for each call of a task. */
     @Override
     public boolean getAsBoolean() {

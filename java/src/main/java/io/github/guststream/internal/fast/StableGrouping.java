@@ -4,12 +4,11 @@ package io.github.guststream.internal.fast;
 
 import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.StableHash;
-import io.github.guststream.internal.drain.Halt;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.apache.storm.generated.GlobalStreamId;
 import org.apache.storm.generated.Grouping;
 import org.apache.storm.generated.StormTopology;
@@ -17,15 +16,16 @@ import org.apache.storm.grouping.CustomStreamGrouping;
 import org.apache.storm.task.WorkerTopologyContext;
 import org.apache.storm.tuple.Fields;
 import org.apache.storm.utils.Utils;
-import org.slf4j.LoggerFactory;
 
 /** Storm's fields grouping with a {@link StableHash}, so that a key reaches the task that has its state in every JVM. It also serves off the fast path. */
 public final class StableGrouping implements CustomStreamGrouping {
     /** Nimbus lists the bolts with kept state under this key, so that all workers of a version route alike. */
     private static final String KEY = "gust.state.stable.hash";
     private static final String UNPROVEN_KEY = KEY + ".unproven";
-    private static final long HALT_POLL_MILLIS = 100;
     private static final long serialVersionUID = 1;
+
+    /** The JVM has one worker. */
+    private static volatile BiConsumer<String, Class<?>> awaitMove;
 
     private final String bolt;
     private final List<String> names;
@@ -40,8 +40,9 @@ public final class StableGrouping implements CustomStreamGrouping {
         this.names = List.copyOf(names);
     }
 
-    /** Changes the worker's own copy of the topology. */
-    public static void install(Map<String, Object> conf, StormTopology system) {
+    /** Changes the worker's own copy of the topology. {@code halt} gets a bolt whose entries must move first, and the class of the grouped value. */
+    public static void install(Map<String, Object> conf, StormTopology system, BiConsumer<String, Class<?>> halt) {
+        awaitMove = halt;
         Collection<?> listed = conf.get(KEY) instanceof Collection<?> bolts ? bolts : List.of();
         Collection<?> unproven = conf.get(UNPROVEN_KEY) instanceof Collection<?> bolts ? bolts : List.of();
         system.get_bolts().forEach((id, bolt) -> bolt.get_common().get_inputs().replaceAll((source, grouping) ->
@@ -83,28 +84,10 @@ public final class StableGrouping implements CustomStreamGrouping {
         }
         Object standIn = stableFormOf(value);
         if (isUnproven && standIn != value && Router.hash(1, standIn) != Router.hash(1, value)) {
-            awaitMove(value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass());
+            awaitMove.accept(bolt, value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass());
+            isUnproven = false;
         }
         return standIn;
-    }
-
-    /** Nimbus recognizes the beginning of the text, and replaces this worker by an update that moves the entries. */
-    private synchronized void awaitMove(Class<?> type) {
-        Halt halt = new Halt(bolt, "hash", "Its state was divided by the hash codes of an earlier JVM, for values of " + type.getName()
-                + ". In one site, Nimbus moves the entries by an update, which gust history shows. Without that, keys begin again on other tasks.",
-                error -> LoggerFactory.getLogger(StableGrouping.class).error("The state of the bolt {} does not fit its grouping", bolt, error));
-        try {
-            while (isUnproven) {
-                if (!Halt.needsCollector() && halt.getAsBoolean()) {
-                    break;
-                }
-                TimeUnit.MILLISECONDS.timedWait(this, HALT_POLL_MILLIS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException(e); // Storm takes this cause for the worker's end.
-        }
-        isUnproven = false;
     }
 
     private Object stableFormOf(Object value) {

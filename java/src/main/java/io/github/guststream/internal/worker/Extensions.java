@@ -3,6 +3,7 @@
 package io.github.guststream.internal.worker;
 
 import io.github.guststream.internal.drain.Drain;
+import io.github.guststream.internal.drain.ScatteredState;
 import io.github.guststream.internal.drain.Spouts;
 import io.github.guststream.internal.fast.CommitWhenIdle;
 import io.github.guststream.internal.fast.FastTransport;
@@ -64,7 +65,7 @@ public final class Extensions {
             protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
                 StormTopology system = super.systemTopologyImpl(conf, topology);
                 KafkaSpouts.configure(conf, system);
-                StableGrouping.install(conf, system);
+                StableGrouping.install(conf, system, ScatteredState::awaitMove);
                 wrap(conf, system, TridentBolt.components(conf, topology));
                 KafkaPositions.wrap(conf, system, id -> FieldSettings.of(conf, id) != null);
                 if (missingForDrain.isEmpty()) {
