@@ -4,6 +4,8 @@
 
 // This file has the cases in which keeping tuples and failing them early could do more harm than Storm's worker does.
 
+//testrun:divide
+
 package recovery
 
 import (
