@@ -8,6 +8,7 @@ import org.apache.storm.daemon.Task;
 import org.apache.storm.executor.bolt.BoltExecutor;
 import org.apache.storm.task.IBolt;
 import org.apache.storm.task.OutputCollector;
+import org.apache.storm.topology.BasicBoltExecutor;
 import org.apache.storm.tuple.AddressedTuple;
 import org.apache.storm.tuple.TupleImpl;
 import org.apache.storm.tuple.Values;
@@ -107,7 +108,8 @@ final class BoltReceiver implements ExecutorQueue.Receiver {
         } catch (Exception e) {
             throw new RuntimeException(e); // Storm reports the error in this form.
         }
-        if (tuple.getMessageId() instanceof TreeId id) {
+        boolean mayHold = !(member.bolt instanceof BasicBoltExecutor);
+        if (mayHold && tuple.getMessageId() instanceof TreeId id) {
             id.noteHolder(task);
         }
         if (start >= 0) {
