@@ -81,12 +81,14 @@ func TestADryRunIsRefusedLikeTheCommand(t *testing.T) {
 		}
 		return advice
 	}
-	if dry, actual := refusal("--update", "--dry-run"), refusal("--update"); dry != actual {
+	dry := refusal("--update", "--dry-run")
+	if actual := refusal("--update"); dry != actual {
 		t.Errorf("the dry run of an update says %q, and the update %q", dry, actual)
 	}
 	m.storm("kill", "cows", "-w", "0")
 	m.await("the end of the topology", func() bool { return !strings.Contains(m.storm("list"), "cows") })
-	if dry, actual := refusal("--update", "--dry-run"), refusal(); dry != actual {
+	dry = refusal("--update", "--dry-run")
+	if actual := refusal(); dry != actual {
 		t.Errorf("the dry run of a submit says %q, and the submit %q", dry, actual)
 	}
 	m.gust("submit", version("totals", "count"), "--rename", "count=totals", "--update", "--dry-run")

@@ -209,7 +209,8 @@ func TestOnlyADividedStateOfStormsHashIsUnproven(t *testing.T) {
 		{State{Tasks: []int32{3}, InUse: true}, Verdict{Dropped: []string{"count"}}, "[]"},
 	} {
 		in := inputOf(t, "count", nil)
-		c.state.Name, c.state.Bolt = "count/fields", "count"
+		c.state.Name = "count/fields"
+		c.state.Bolt = "count"
 		in.States = []State{c.state}
 		if got := fmt.Sprint(in.Unproven([]string{"count"}, c.verdict)); got != c.want {
 			t.Errorf("case %d gives %s, want %s", i, got, c.want)

@@ -11,7 +11,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -21,7 +20,7 @@ func TestTheRegisterTellsOfStatesUntilTheirHoldersAnswer(t *testing.T) {
 	def := stateapi.Definition{Topology: "words", Component: "count", Tasks: 1}
 	before := newRecordSet()
 	before.survey.term = 7
-	before.records[def.Name] = &knownRecord{Record: statestore.Record{Def: def, Config: replica.Config{Epoch: 1, Owner: "a"}}}
+	before.records[def.Name] = &knownRecord{Def: def, Config: replica.Config{Epoch: 1, Owner: "a"}}
 	if states := before.register().statesAfter(8); states != nil {
 		t.Errorf("after another leader's term, the register has %v", states)
 	}

@@ -37,8 +37,10 @@ import org.apache.storm.tuple.Values;
  * directory has each constant emitted once, and is deleted when all are acked. Each count goes into the file BOLT-CONSTANT.
  */
 public final class Channels {
+    /** The bolts in Kotlin and Scala use it too. */
     public enum Channel { WEB, SHOP, PHONE, MAIL, APP, FAIR, AGENT, KIOSK }
 
+    /** Its hash code derives from that of the enum. */
     public record Sale(Channel channel, int year) implements java.io.Serializable {}
 
     private Channels() {}
