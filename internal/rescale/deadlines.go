@@ -36,7 +36,7 @@ func (o *oldStates) readClocks(ctx context.Context, c *change) (k clocks, err er
 		}
 	}
 	k.next, err = statettl.Merge(k.old)
-	return k, err
+	return k, indivisible(err)
 }
 
 // start gives the new states their record.

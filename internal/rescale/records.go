@@ -19,6 +19,17 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
+// indivisibleError says that the content of a state cannot be divided, so that another attempt would fail too.
+type indivisibleError struct{ error }
+
+// indivisible marks an error as an indivisibleError, and leaves nil as it is.
+func indivisible(err error) error {
+	if err == nil {
+		return nil
+	}
+	return indivisibleError{err}
+}
+
 // records collects the records of a component's old tasks. It is safe for concurrent use. A nil one is for states without records.
 type records struct {
 	encoder string
@@ -57,7 +68,7 @@ func (o *oldStates) readRecords(ctx context.Context, c *change, k clocks) (r *re
 	})
 	for task := 0; task < len(catalogs) && err == nil; task++ {
 		if err = r.addCatalog(catalogs[task]); err != nil {
-			err = fmt.Errorf("task %d: %w", task, err)
+			err = indivisible(fmt.Errorf("task %d: %w", task, err))
 		}
 	}
 	return r, err
@@ -105,11 +116,11 @@ func (r *records) carry(task int, read reading) reading {
 	filter := func(key, value []byte, yield func(key, value []byte) error) error {
 		switch {
 		case fieldstate.IsRecord(key):
-			return r.collect(task, string(key), value)
+			return indivisible(r.collect(task, string(key), value))
 		case r.numbers == nil:
 			return yield(key, value)
 		case len(key) == 0 || r.numbers[task][key[0]] == 0:
-			return fmt.Errorf("the key %s of task %d belongs to none of its stored fields", show(key), task)
+			return indivisible(fmt.Errorf("the key %s of task %d belongs to none of its stored fields", show(key), task))
 		}
 		renumbered = append(append(renumbered[:0], r.numbers[task][key[0]]), key[1:]...)
 		return yield(renumbered, value)
@@ -152,8 +163,12 @@ func (r *records) collect(task int, key string, value []byte) error {
 	case ofFields && strings.HasPrefix(key, fieldstate.FixturePrefix):
 		r.keepFixture(key, value)
 		return nil
+	case strings.HasPrefix(key, fieldstate.SharedPrefix):
+		return fmt.Errorf("several values of task %d share an object, which their new tasks could not do; "+
+			"keep the bolt's number of tasks, and change its executors or workers with storm rebalance", task)
 	case key == fieldstate.ClassesKey(0):
-	case r.encoder == fieldstate.TridentEncoder && (key == fieldstate.FingerprintKey || key == fieldstate.LastBatchKey || key == fieldstate.RemovalsKey):
+	case r.encoder == fieldstate.TridentEncoder &&
+		slices.Contains([]string{fieldstate.FingerprintKey, fieldstate.LastBatchKey, fieldstate.RemovalsKey, fieldstate.LastSharingKey}, key):
 	default:
 		return fmt.Errorf("task %d has the record %.20x, which this release cannot divide", task, key)
 	}

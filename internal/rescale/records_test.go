@@ -138,6 +138,7 @@ func TestFieldsThatCannotBeDivided(t *testing.T) {
 		"in another task":           {"\xff\x00": "counts\t1\t<K, V>\tmap\n"},
 		"is damaged":                {"\xff\x00": catalog + "seen\t1\t\tmap\n"},
 		"none of its stored fields": {"\xff\x00": catalog, "\x02\x81b": ""},
+		"share an object":           {"\xff\x00": catalog, fieldstate.SharedPrefix + "0123456789abcdef": ""},
 		"the record ff01":           {"\xff\x00": catalog, "\xff\x01": ""},
 		`in its field counts, the key "a" is on task 1`: {"\xff\x00": catalog, "\x01\x81a": ""},
 		"only Java can compute":                         {"\xff\x00": catalog, "\x01\x17\x81E\x81A": ""},

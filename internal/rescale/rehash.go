@@ -7,6 +7,7 @@ package rescale
 
 import (
 	"context"
+	"errors"
 	"hash/maphash"
 	"strings"
 	"sync"
@@ -94,12 +95,12 @@ func groupedFields(inputs routing.Inputs) (count int) {
 }
 
 // planRehash completes the change of a state whose bolt is grouped by values of a class. A state that could not be rescaled stays as it is.
-func (r *run) planRehash(ctx context.Context, c *change, class, part string) {
+func (r *run) planRehash(ctx context.Context, c *change, class, part string) error {
 	c.Rehashed = true
 	c.hasStray = true
 	c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.copyStates(ctx, c, to) }
 	if r.old.inUse || strings.HasPrefix(part, "window") || !fieldstate.OfLibrary(c.def.Encoder) {
-		return
+		return nil
 	}
 	s := &scattered{
 		class: class, fields: groupedFields(routing.Parse(c.routing)), tasks: c.To, isTrident: c.def.Encoder == fieldstate.TridentEncoder,
@@ -109,11 +110,14 @@ func (r *run) planRehash(ctx context.Context, c *change, class, part string) {
 		s.skipped = 1
 	}
 	clocks, records, err := r.noteKeys(ctx, c, s)
-	if err != nil { // If the states cannot be read at all, their copying fails too.
-		return
+	if _, stays := errors.AsType[indivisibleError](err); stays {
+		return nil
+	} else if err != nil {
+		return err
 	}
 	c.hasStray = s.hasStray
 	c.fill = r.divide(c, clocks, records, func() placement { return s.place })
+	return nil
 }
 
 func (r *run) noteKeys(ctx context.Context, c *change, s *scattered) (clocks, *records, error) {

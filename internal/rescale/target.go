@@ -129,7 +129,7 @@ func (r *run) planTarget(ctx context.Context) (changes []*change, _ error) {
 		case c.From != c.To:
 			err = r.planDivision(ctx, c, part)
 		case class != "":
-			r.planRehash(ctx, c, class, part)
+			err = r.planRehash(ctx, c, class, part)
 		default:
 			c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.copyStates(ctx, c, to) }
 		}

@@ -38,6 +38,8 @@ const (
 	KeyFormsPrefix = "\xff\x09"
 	// FixturePrefix is followed by the name of a large constant or object from prepare. Entries have only that name, and the record has the content.
 	FixturePrefix = "\xff\x0a"
+	// SharedPrefix is followed by the id of an object that several values of a key-value state or of Trident state hold.
+	SharedPrefix = "\xff\x0b"
 )
 
 // The records of Trident state. Like a table of classes, each is merged by taking the union of its lines.
@@ -45,6 +47,7 @@ const (
 	FingerprintKey = "\xff\x04"
 	LastBatchKey   = "\xff\x05"
 	RemovalsKey    = "\xff\x06"
+	LastSharingKey = "\xff\x0c"
 )
 
 // GlobalKey is the stored key of Trident's global aggregate, which the first task keeps.
