@@ -21,7 +21,7 @@ import (
 
 const (
 	// scatteredPrefix begins the text of that halt, and the class follows it. Java's class ScatteredState has the same.
-	scatteredPrefix = "Its state was divided by the hash codes of an earlier JVM, for values of "
+	scatteredPrefix = "Its stored entries may be on the wrong tasks, because each JVM has other hash codes for values of "
 	scatteredPoll   = 3 * time.Second
 )
 

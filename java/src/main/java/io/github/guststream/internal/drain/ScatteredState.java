@@ -15,8 +15,8 @@ public final class ScatteredState {
 
     /** Returns only after an acceptance. Usually, Nimbus recognizes the beginning of the text, and replaces this worker by an update. */
     public static void awaitMove(String bolt, Class<?> type) {
-        Halt halt = new Halt(bolt, "hash", "Its state was divided by the hash codes of an earlier JVM, for values of " + type.getName()
-                + ". In one site, Nimbus moves the entries by an update, which gust history shows. Without that, keys begin again on other tasks.",
+        Halt halt = new Halt(bolt, "hash", "Its stored entries may be on the wrong tasks, because each JVM has other hash codes for values of "
+                + type.getName() + ". In one site, Nimbus moves them by an update, which gust history shows. Without that, keys begin again on other tasks.",
                 error -> LOG.error("The state of the bolt {} does not fit its grouping", bolt, error));
         try {
             while (isTooEarly() || !halt.getAsBoolean()) {

@@ -28,18 +28,32 @@ final class EqualKeys {
     private final CheckpointStore store;
     private final StateFormat format;
     private final boolean byBytes;
+    private final boolean byContent;
+    private final IdentityKeys identities;
     /** It may also hold keys that have been deleted or have expired. */
     private KeyIndex index;
     private boolean deleted;
 
-    EqualKeys(CheckpointStore store, StateFormat format, boolean byBytes) {
+    /** With byBytes, only the bytes decide which keys are equal. With byContent, they decide for the keys that equal no copy of themselves. */
+    EqualKeys(CheckpointStore store, StateFormat format, boolean byBytes, boolean byContent) {
         this.store = store;
         this.format = format;
         this.byBytes = byBytes;
+        this.byContent = byContent;
+        identities = new IdentityKeys(store);
     }
 
     /** Returns the bytes of the stored key that equals this one, or else its own. If adding is set, the caller puts it next. */
     byte[] resolve(Object key, boolean adding) {
+        byte[] bytes = findEqual(key, adding);
+        return byBytes || byContent || Codec.isPlain(key) ? bytes : identities.resolve(key, bytes, adding, () -> key.equals(readable(bytes)));
+    }
+
+    Object decode(byte[] key) {
+        return identities.original(key, format.decodeKey(key));
+    }
+
+    private byte[] findEqual(Object key, boolean adding) {
         byte[] bytes = format.encodeKey(key);
         if (!needsIndex(key) || exists(bytes)) {
             return bytes;
@@ -70,7 +84,6 @@ final class EqualKeys {
         index = null;
     }
 
-    // An identity means nothing after a restart, so arrays and other keys without an equals method are compared by their content.
     private boolean needsIndex(Object key) {
         return !byBytes && !Codec.isPlain(key) && DEFINES_EQUALS.get(key.getClass());
     }

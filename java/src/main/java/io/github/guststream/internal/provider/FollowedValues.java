@@ -12,6 +12,7 @@ import java.util.ConcurrentModificationException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * The values that the bolt has put or got, and may change in place or compare by identity. Each checkpoint writes those whose bytes have changed.
@@ -20,13 +21,13 @@ import java.util.Map;
  * holds them weakly during one garbage collection, and takes back the survivors. The bolt's thread is in the state meanwhile, so it cannot make
  * a change that would be missed.
  */
-final class FollowedValues {
+public final class FollowedValues {
     /** In the middle of a tuple, this many changed values may still be awaiting their puts. */
     private static final int MAX_AWAITING_PUT = 16;
     private static final int ENTRY_BYTES = 256;
     private static final int HEAP_PER_ENCODED_BYTE = 8;
 
-    private final CheckpointStore store;
+    private final ByteStore store;
     private final StateFormat format;
     private final SharedObjects shared;
     private final UnusedRecords unused;
@@ -40,7 +41,7 @@ final class FollowedValues {
     /** The store's version after the last writing of all changes. */
     private long writtenVersion;
 
-    FollowedValues(CheckpointStore store, StateFormat format, long maxBytes) {
+    public FollowedValues(ByteStore store, StateFormat format, long maxBytes) {
         this.store = store;
         this.format = format;
         shared = format.shared;
@@ -50,7 +51,7 @@ final class FollowedValues {
     }
 
     /** Returns the followed value of a key, or null. */
-    Object get(byte[] key) {
+    public Object get(byte[] key) {
         Followed followed = find(key);
         if (followed == null) {
             return null;
@@ -63,7 +64,7 @@ final class FollowedValues {
     }
 
     /** Follows a value that has just been decoded. */
-    void loaded(byte[] key, Object value, byte[] bytes) {
+    public void loaded(byte[] key, Object value, byte[] bytes) {
         if (Codec.hasIdentity(value)) {
             // A decoded set may have another order. Taking that for a change would let a get renew the time to live.
             add(new Followed(key, value), store.expires() ? format.encodeValue(value) : bytes, 0);
@@ -71,7 +72,7 @@ final class FollowedValues {
         }
     }
 
-    void put(byte[] key, Object value) {
+    public void put(byte[] key, Object value) {
         Followed followed = find(key);
         if (followed == null || followed.value != value) {
             byte[] bytes = format.encodeValue(value);
@@ -94,7 +95,7 @@ final class FollowedValues {
         }
     }
 
-    void remove(byte[] key) {
+    public void remove(byte[] key) {
         Followed followed = values.isEmpty() ? null : values.remove(new Key(key));
         if (followed != null) {
             if (followed.ids != null) {
@@ -107,7 +108,7 @@ final class FollowedValues {
     }
 
     /** Writes all changes to the store, and returns the number of the interval that this ends. */
-    int checkpoint() {
+    public int checkpoint() {
         if (pace.isDue()) {
             release(0);
         } else {
@@ -115,8 +116,18 @@ final class FollowedValues {
             writeChanges(0);
             pace.compared(System.nanoTime() - start, values.values().stream().mapToLong(followed -> followed.lastUse < interval ? followed.weight : 0).sum());
         }
-        unused.deleteIfDue(id -> shared.find(id) != null);
         return interval++;
+    }
+
+    /** Now and then, deletes the shared objects that no entry refers to. It must follow a checkpoint. */
+    public void deleteUnusedRecords() {
+        unused.deleteIfDue(id -> shared.find(id) != null);
+    }
+
+    /** Reports whether a value that was used since the last checkpoint has been put or changed. It does not compare the others. */
+    public boolean hasUsedValueChanged() {
+        return values.values().stream().filter(followed -> followed.lastUse == interval)
+                .anyMatch(followed -> followed.lastPut == interval || !isUnchanged(followed));
     }
 
     private void writeChanges(int awaitingPut) {
@@ -190,11 +201,22 @@ final class FollowedValues {
      * to stays as it is, as in Storm's state. The bolt does not get it again, so all its later changes would otherwise be lost.
      */
     void afterRollback(int committed) {
+        forget(followed -> {
+            boolean wasPutAgain = followed.lastPut > committed && !followed.changedWithoutPut;
+            return wasPutAgain || followed.firstPut > committed;
+        });
+    }
+
+    /** Is like {@link #afterRollback} for work that is repeated, and so gets each value again that it has got before. */
+    public void beforeReplay(int committed) {
+        forget(followed -> followed.lastUse > committed);
+    }
+
+    private void forget(Predicate<Followed> isUndone) {
         boolean hadRecords = values.values().stream().anyMatch(followed -> followed.ids != null);
         for (Followed followed : List.copyOf(values.values())) {
             byte[] stored = store.get(followed.key);
-            boolean undone = stored == null || followed.firstPut > committed || followed.lastPut > committed && !followed.changedWithoutPut;
-            if (undone) {
+            if (stored == null || isUndone.test(followed)) {
                 remove(followed.key);
             } else {
                 followed.storedIds = 0;

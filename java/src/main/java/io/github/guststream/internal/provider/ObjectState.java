@@ -30,7 +30,8 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
         this.store = store;
         this.format = format;
         copying = settings.copyValues();
-        keys = new EqualKeys(store, format, settings.customKeys() || copying && !format.usesCodec());
+        boolean isLikeRedis = copying && !format.usesCodec();
+        keys = new EqualKeys(store, format, settings.customKeys() || isLikeRedis, copying);
         followed = new FollowedValues(store, format, maxFollowedBytes);
     }
 
@@ -72,7 +73,8 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
     @Override
     public synchronized void prepareCommit(long txid) {
         int interval = followed.checkpoint();
-        format.saveClasses();
+        followed.deleteUnusedRecords();
+        format.saveClasses(store);
         store.prepare(txid);
         preparedInterval = interval;
     }
@@ -86,7 +88,8 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
     @Override
     public synchronized void commit() {
         int interval = followed.checkpoint();
-        format.saveClasses();
+        followed.deleteUnusedRecords();
+        format.saveClasses(store);
         store.commit();
         committedInterval = interval;
     }
@@ -163,7 +166,7 @@ public class ObjectState<K, V> extends InMemoryKeyValueState<K, V> {
                     byte[] present = presentValue(entry);
                     value = decode(lastKey, present == null ? entry.getValue() : present, present != null && !copying);
                 }
-                return new WritableEntry((K) format.decodeKey(lastKey), value);
+                return new WritableEntry((K) keys.decode(lastKey), value);
             }
         }
 

@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.provider;
 
+import io.github.guststream.internal.codec.Substitution;
 import io.github.guststream.internal.store.Keys;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ import java.util.function.Supplier;
  * The objects on the heap that several values of a state hold. Each is stored once, in a record that is followed like a value, and the values have
  * only its id. Objects that refer to each other in a cycle are in one record, so a record can be decoded after those that it refers to.
  */
-final class SharedObjects {
+final class SharedObjects implements Substitution {
     static final int ID_LENGTH = 16;
 
     /** What a value stores for such an object. The names of these two records and of their components are stored. */
@@ -102,7 +103,8 @@ final class SharedObjects {
         suspended = forKey;
     }
 
-    Object replace(Object object) {
+    @Override
+    public Object replace(Object object) {
         Member member = suspended || members.isEmpty() ? null : members.get(object);
         if (member == null || member.group == encoding) {
             return object;
@@ -112,7 +114,11 @@ final class SharedObjects {
         return member.reference;
     }
 
-    Object resolve(Reference reference) {
+    @Override
+    public Object resolve(Record decoded) {
+        if (!(decoded instanceof Reference reference)) {
+            return decoded;
+        }
         Object found = objects.get(reference.id);
         return found != null ? found : loader.apply(reference.id);
     }

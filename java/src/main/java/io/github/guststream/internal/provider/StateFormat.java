@@ -5,10 +5,12 @@ package io.github.guststream.internal.provider;
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.CodecException;
 import io.github.guststream.internal.codec.HashedKeys;
+import io.github.guststream.internal.codec.Substitution;
 import io.github.guststream.internal.store.Keys;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.apache.storm.state.Serializer;
 import org.apache.storm.task.TopologyContext;
 import org.slf4j.Logger;
@@ -21,18 +23,28 @@ public final class StateFormat {
     private static final Logger LOG = LoggerFactory.getLogger(StateFormat.class);
 
     final SharedObjects shared = new SharedObjects();
-    private final CheckpointStore store;
+    private final ByteStore store;
     private final Codec codec;
     /** Both are null if the codec is used. */
     private final Serializer<Object> keys;
     private final Serializer<Object> values;
     private boolean unsavedClasses;
 
-    private StateFormat(CheckpointStore store, byte[] classes, TopologyContext context, Serializer<Object> keys, Serializer<Object> values) {
+    private StateFormat(ByteStore store, byte[] classes, Function<SharedObjects, Substitution> substitution, Serializer<Object> keys,
+            Serializer<Object> values) {
         this.store = store;
-        this.codec = new Codec(classes, new Substitutes(context, shared));
+        this.codec = new Codec(classes, substitution.apply(shared));
         this.keys = keys;
         this.values = values;
+    }
+
+    private StateFormat(ByteStore store, byte[] classes, TopologyContext context, Serializer<Object> keys, Serializer<Object> values) {
+        this(store, classes, shared -> new Substitutes(context, shared), keys, values);
+    }
+
+    /** Returns the format of a state that holds none of Storm's objects. The caller stores the codec's table of classes. */
+    public static StateFormat ofData(ByteStore store, byte[] classes) {
+        return new StateFormat(store, classes, shared -> shared, null, null);
     }
 
     public static StateFormat ofSerializers(CheckpointStore store, TopologyContext context, Serializer<Object> keys, Serializer<Object> values) {
@@ -74,7 +86,7 @@ public final class StateFormat {
     }
 
     /** Returns the codec. With serializers, it only serves to take values apart, and nothing that it writes is stored. */
-    Codec codec() {
+    public Codec codec() {
         return codec;
     }
 
@@ -89,9 +101,14 @@ public final class StateFormat {
         // No bolt can name the class of List.of or Arrays.asList, and an ArrayList is far shorter and can be rescaled.
         boolean privateList = !(key instanceof String) && key instanceof List<?> && key.getClass().getModule().isNamed()
                 && !Modifier.isPublic(key.getClass().getModifiers());
+        return encodeAlone(privateList ? new ArrayList<>((List<?>) key) : key);
+    }
+
+    /** Encodes an object with all of its parts, even those that are shared. */
+    public byte[] encodeAlone(Object object) {
         shared.suspend(true);
         try {
-            return encodeValue(privateList ? new ArrayList<>((List<?>) key) : key);
+            return encodeValue(object);
         } finally {
             shared.suspend(false);
         }
@@ -115,7 +132,7 @@ public final class StateFormat {
         return usesCodec() ? decodeValue(bytes) : keys.deserialize(bytes);
     }
 
-    byte[] encodeValue(Object value) {
+    public byte[] encodeValue(Object value) {
         try {
             return usesCodec() ? codec.encode(value) : values.serialize(value);
         } catch (CodecException e) {
@@ -135,7 +152,7 @@ public final class StateFormat {
                 + " if that object never changes.");
     }
 
-    Object decodeValue(byte[] bytes) {
+    public Object decodeValue(byte[] bytes) {
         try {
             return usesCodec() ? codec.decode(bytes) : values.deserialize(bytes);
         } catch (CodecException e) {
@@ -149,10 +166,10 @@ public final class StateFormat {
     }
 
     /** Stores the table of classes if it has grown. This must precede each write of entries to the server. */
-    void saveClasses() {
+    void saveClasses(CheckpointStore records) {
         unsavedClasses |= usesCodec() && codec.classesChanged();
         if (unsavedClasses) {
-            store.writeRecord(Keys.classes(0), codec.classes());
+            records.writeRecord(Keys.classes(0), codec.classes());
             unsavedClasses = false;
         }
     }

@@ -63,13 +63,11 @@ final class Substitutes implements Substitution {
 
     @Override
     public Object resolve(Record decoded) {
-        if (decoded instanceof SharedObjects.Reference reference) {
-            return shared.resolve(reference);
-        } else if (decoded instanceof StoredTuple tuple) {
+        if (decoded instanceof StoredTuple tuple) {
             return new TupleImpl(context, tuple.values, tuple.component, tuple.task, tuple.stream, MessageId.makeId(tuple.anchors));
         } else if (decoded instanceof StoredStream id) {
             return new GlobalStreamId(id.component, id.stream);
         }
-        return decoded instanceof StoredBolt bolt ? bolts.get(bolt.type) : decoded;
+        return decoded instanceof StoredBolt bolt ? bolts.get(bolt.type) : shared.resolve(decoded);
     }
 }

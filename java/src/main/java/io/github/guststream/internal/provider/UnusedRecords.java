@@ -16,12 +16,12 @@ import java.util.function.Predicate;
 final class UnusedRecords {
     private static final int MIN_CREATED = 4096;
 
-    private final CheckpointStore store;
+    private final ByteStore store;
     private final StateFormat format;
     /** A task begins close to its first search, so that restarts cannot put it off for good. */
     private long createdUntilSearch = MIN_CREATED / 16;
 
-    UnusedRecords(CheckpointStore store, StateFormat format) {
+    UnusedRecords(ByteStore store, StateFormat format) {
         this.store = store;
         this.format = format;
     }

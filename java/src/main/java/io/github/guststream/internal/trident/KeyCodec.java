@@ -4,8 +4,10 @@ package io.github.guststream.internal.trident;
 
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.codec.HashedKeys;
+import io.github.guststream.internal.provider.ByteStore;
+import io.github.guststream.internal.provider.IdentityKeys;
+import io.github.guststream.internal.provider.StateFormat;
 import io.github.guststream.internal.store.Keys;
-import io.github.guststream.internal.store.Store;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,14 +18,19 @@ import java.util.Map;
 final class KeyCodec {
     private static final byte LIST = 0x7F;
 
-    private final Store store;
-    private final Codec codec;
+    private final ByteStore store;
+    private final StateFormat format;
+    private final boolean byContent;
+    private final IdentityKeys identities;
     /** The keys that may equal a key with other bytes, such as those of the topology's own classes. It is null until the first is used. */
     private Map<List<Object>, byte[]> index;
 
-    KeyCodec(Store store, Codec codec) {
+    /** With byContent, the bytes decide for the keys that equal no copy of themselves, such as those with an array. */
+    KeyCodec(ByteStore store, StateFormat format, boolean byContent) {
         this.store = store;
-        this.codec = codec;
+        this.format = format;
+        this.byContent = byContent;
+        identities = new IdentityKeys(store);
     }
 
     /** Returns the bytes under which an equal key is stored, or else the key's own. */
@@ -31,18 +38,24 @@ final class KeyCodec {
         if (isPlain(key)) {
             return encode(key);
         }
-        byte[] bytes = index().get(key);
-        if (bytes == null) {
-            bytes = encode(key);
-            if (forWrite) {
-                key.forEach(HashedKeys::check);
-                List<Object> copy = decode(bytes);
-                if (copy.equals(key)) { // An array, for example, equals no copy, and is found by its bytes.
-                    index.put(copy, bytes);
-                }
+        byte[] known = index().get(key);
+        if (known != null) {
+            return known;
+        }
+        byte[] bytes = encode(key);
+        if (forWrite) {
+            key.forEach(HashedKeys::check);
+            List<Object> copy = decode(bytes);
+            if (copy.equals(key)) {
+                index.put(copy, bytes);
             }
         }
-        return bytes;
+        return byContent ? bytes : identities.resolve(new ArrayList<>(key), bytes, forWrite, () -> index.containsKey(key));
+    }
+
+    /** Forgets the index, after the store has discarded changes. */
+    void reload() {
+        index = null;
     }
 
     void forget(byte[] key) {
@@ -52,27 +65,31 @@ final class KeyCodec {
     }
 
     /** Returns a new list, which the caller may change. */
-    List<Object> decode(byte[] bytes) {
+    List<Object> fieldsOf(byte[] bytes) {
+        return new ArrayList<>((List<?>) identities.original(bytes, decode(bytes)));
+    }
+
+    private List<Object> decode(byte[] bytes) {
         List<Object> key = new ArrayList<>(2);
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (!in.hasRemaining() || in.get() != LIST) {
-            key.add(codec.decode(bytes));
+            key.add(format.decodeValue(bytes));
             return key;
         }
         while (in.hasRemaining()) {
-            key.add(codec.decode(Framing.bytes(in, Framing.number(in))));
+            key.add(format.decodeValue(Framing.bytes(in, Framing.number(in))));
         }
         return key;
     }
 
     private byte[] encode(List<Object> key) {
         if (key.size() == 1) {
-            return codec.encode(key.get(0));
+            return format.encodeAlone(key.get(0));
         }
         byte[][] fields = new byte[key.size()][];
         int room = 1;
         for (int i = 0; i < fields.length; i++) {
-            fields[i] = codec.encode(key.get(i));
+            fields[i] = format.encodeAlone(key.get(i));
             room += Framing.MAX_NUMBER_BYTES + fields[i].length;
         }
         ByteBuffer out = ByteBuffer.allocate(room).put(LIST);

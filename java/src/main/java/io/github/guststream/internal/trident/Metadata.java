@@ -11,7 +11,8 @@ import java.util.function.Function;
 enum Metadata {
     FINGERPRINT(4),
     LAST_BATCH(5),
-    REMOVALS(6);
+    REMOVALS(6),
+    LAST_SHARING(12);
 
     private final byte number;
 

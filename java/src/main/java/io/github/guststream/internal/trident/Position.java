@@ -36,7 +36,11 @@ final class Position {
     }
 
     void reload() {
-        last = Metadata.LAST_BATCH.read(name, store, Batch::parse).stream().max(Batch.ORDER).orElse(Batch.NONE);
+        last = lastBatch(name, store);
+    }
+
+    static Batch lastBatch(String name, Store store) {
+        return Metadata.LAST_BATCH.read(name, store, Batch::parse).stream().max(Batch.ORDER).orElse(Batch.NONE);
     }
 
     /** Returns the batch that a txid stands for, and puts it into the store for the next commit. */

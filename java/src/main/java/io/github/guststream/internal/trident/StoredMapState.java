@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.storm.trident.state.ValueUpdater;
 import org.apache.storm.trident.testing.MemoryMapState;
@@ -18,34 +17,33 @@ import org.apache.storm.trident.testing.MemoryMapState;
 @SuppressWarnings({"rawtypes", "unchecked"}) // Storm's interfaces use the raw ValueUpdater.
 final class StoredMapState extends MemoryMapState<Object> {
     static final String ENCODER = "gust trident 1";
-    static final long CACHE_BYTES = 4 << 20;
     private static final List<List<Object>> GLOBAL = List.of(List.of("$MEMORY-MAP-STATE-GLOBAL$"));
 
     private final String name;
     private final Store store;
     private final Position position;
-    private final long cacheBytes;
-    private Table table;
+    private final Table table;
 
-    StoredMapState(String name, Store store, Position position, long cacheBytes) {
+    StoredMapState(String name, Store store, Position position, Table.Settings settings) {
         super(ENCODER); // The map that the superclass registers under this id stays empty.
         this.name = name;
         this.store = store;
         this.position = position;
-        this.cacheBytes = cacheBytes;
-        table = new Table(name, store, cacheBytes);
+        table = new Table(name, store, settings);
     }
 
     /** Notes a batch that may have no tuples for this partition. Trident then calls neither beginCommit nor commit. */
     void advance(long txid) {
-        run(() -> position.advance(txid));
+        run(() -> {
+            position.advance(txid);
+            table.noteBatch();
+        });
     }
 
     @Override
     public void beginCommit(Long txid) {
         run(() -> {
             abort();
-            table.end();
             table.begin(txid == null ? Batch.NONE : position.advance(txid));
         });
     }
@@ -68,7 +66,7 @@ final class StoredMapState extends MemoryMapState<Object> {
         if (table.isInBatch()) {
             store.discard();
             position.reload();
-            table = new Table(name, store, cacheBytes);
+            table.abort();
         }
     }
 
@@ -76,7 +74,7 @@ final class StoredMapState extends MemoryMapState<Object> {
     public List<Object> multiGet(List<List<Object>> keys) {
         return call(() -> {
             List<Object> values = new ArrayList<>(keys.size());
-            keys.forEach(key -> values.add(table.get(table.find(key, false))));
+            keys.forEach(key -> values.add(table.get(key)));
             return values;
         });
     }
@@ -85,15 +83,11 @@ final class StoredMapState extends MemoryMapState<Object> {
     @Override
     public List<Object> multiUpdate(List<List<Object>> keys, List<ValueUpdater> updaters) {
         return call(() -> {
-            Table.Entry[] entries = new Table.Entry[keys.size()];
-            List<Object> values = new ArrayList<>(entries.length);
-            for (int i = 0; i < entries.length; i++) {
-                entries[i] = table.find(keys.get(i), true);
-                values.add(updaters.get(i).update(table.get(entries[i])));
+            List<Object> values = new ArrayList<>(keys.size());
+            for (int i = 0; i < keys.size(); i++) {
+                values.add(updaters.get(i).update(table.get(keys.get(i))));
             }
-            for (int i = 0; i < entries.length; i++) {
-                table.put(entries[i], values.get(i));
-            }
+            multiPut(keys, values);
             return values;
         });
     }
@@ -102,14 +96,14 @@ final class StoredMapState extends MemoryMapState<Object> {
     public void multiPut(List<List<Object>> keys, List<Object> values) {
         run(() -> {
             for (int i = 0; i < keys.size(); i++) {
-                table.put(table.find(keys.get(i), true), values.get(i));
+                table.put(keys.get(i), values.get(i));
             }
         });
     }
 
     @Override
     public void multiRemove(List<List<Object>> keys) {
-        run(() -> keys.forEach(key -> table.remove(table.find(key, true))));
+        run(() -> keys.forEach(table::remove));
     }
 
     @Override
@@ -129,7 +123,7 @@ final class StoredMapState extends MemoryMapState<Object> {
 
     @Override
     public Iterator<List<Object>> getTuples() {
-        Iterator<Map.Entry<byte[], byte[]>> entries = call(() -> table.scan());
+        Iterator<byte[]> entries = call(table::scan);
         return new Iterator<>() {
             @Override
             public boolean hasNext() {
@@ -160,6 +154,8 @@ final class StoredMapState extends MemoryMapState<Object> {
         } catch (StateException e) {
             // Storm ends an executor with an interrupt, and takes any other cause for a crash.
             throw e.reason() == StateException.Reason.INTERRUPTED ? new IllegalStateException(new InterruptedException(e.getMessage())) : e;
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw e.getCause() instanceof CodecException cause ? TridentStateError.of(name, cause) : e; // The format's own remedies are for bolts.
         }
     }
 }

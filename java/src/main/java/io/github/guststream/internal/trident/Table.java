@@ -3,211 +3,151 @@
 package io.github.guststream.internal.trident;
 
 import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.provider.FollowedValues;
+import io.github.guststream.internal.provider.StateFormat;
 import io.github.guststream.internal.store.Keys;
 import io.github.guststream.internal.store.Store;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Spliterators;
 import java.util.stream.StreamSupport;
 
-/**
- * The entries of one state, behind a bounded cache. Those that the open batch has used stay on the heap until it ends.
- *
- * <p>An updater may change a value in place, with or without putting it back. So each mutable value that was handed out is compared with its
- * stored bytes, and the value from before a batch is only ever kept as bytes.
- */
+/** The entries of one state, as objects. An updater may change a value in place, with or without putting it back, so the values are followed. */
 final class Table {
-    /** Estimates of the heap that a cached entry takes by itself, and for each encoded byte of its value. */
-    private static final int ENTRY_BYTES = 280;
-    private static final int EXPANSION = 8;
+    /**
+     * How a table treats mutable values.
+     *
+     * @param copyValues whether only a put stores a value, and each get returns a new copy
+     * @param maxFollowedBytes the estimated heap of the followed values at which they are released at the latest
+     */
+    record Settings(boolean copyValues, long maxFollowedBytes) {}
 
-    /** A key that is in the cache, whether it is stored or not. */
-    static final class Entry {
-        private final byte[] key;
-        private Versions stored;
-        private Object value;
-        /** The copy of the previous value that a replay has been given. */
-        private Object replayed;
-        private boolean used;
-        private boolean written;
-        private boolean deleted;
-
-        private Entry(byte[] key) {
-            this.key = key;
-        }
-
-        private long weight() {
-            return ENTRY_BYTES + key.length + (long) EXPANSION * stored.current().length + stored.previous().length;
-        }
-    }
-
-    private record Removal(Batch batch, byte[] key) {}
-
-    private final String name;
     private final Store store;
-    private final Codec codec;
+    private final VersionedStore entries;
+    private final StateFormat format;
+    private final FollowedValues followed;
     private final KeyCodec keys;
-    private final long cacheBytes;
-    private final Map<ByteBuffer, Entry> cache = new LinkedHashMap<>(16, 0.75f, true);
-    private final List<Entry> used = new ArrayList<>();
-    private final List<Removal> removals;
-    private boolean removalsChanged;
-    private long weight;
-    /** It is null between batches, when only queries run. */
-    private Batch open;
+    private final boolean copying;
+    private Batch last;
+    /** These are intervals of the followed values. One is the last that has been written, and one the last before the batch began. */
+    private int writtenInterval;
+    private int intervalBeforeBatch;
+    private boolean isDue;
+    private boolean hasStoredClasses;
 
-    Table(String name, Store store, long cacheBytes) {
-        this.name = name;
+    Table(String name, Store store, Settings settings) {
         this.store = store;
-        this.cacheBytes = cacheBytes;
-        codec = new Codec(store.get(Keys.classes(0)));
-        keys = new KeyCodec(store, codec);
-        removals = new ArrayList<>(Metadata.REMOVALS.read(name, store, parts -> new Removal(Batch.parse(parts), Base64.getDecoder().decode(parts[2]))));
+        copying = settings.copyValues;
+        last = Position.lastBatch(name, store);
+        entries = new VersionedStore(name, store);
+        format = StateFormat.ofData(entries, store.get(Keys.classes(0)));
+        followed = new FollowedValues(entries, format, settings.maxFollowedBytes);
+        keys = new KeyCodec(entries, format, copying);
     }
 
     boolean isInBatch() {
-        return open != null;
+        return entries.isInBatch();
     }
 
-    /** Opens a batch, and deletes the keys that earlier ones have removed. A replay decides again what it removes. */
+    /** Makes the next {@link #end} compare all followed values, because a batch may have changed one without asking for it. */
+    void noteBatch() {
+        isDue = true;
+    }
+
     void begin(Batch batch) {
-        open = batch;
-        removals.stream().filter(removal -> !batch.replays(removal.batch)).forEach(removal -> delete(removal.key));
-        removalsChanged |= !removals.isEmpty();
-        removals.clear();
-    }
-
-    Entry find(List<Object> key, boolean forWrite) {
-        byte[] bytes = keys.find(key, forWrite);
-        if (forWrite) {
-            checkSize("a key", bytes, Store.MAX_KEY_BYTES);
+        for (byte[] deleted : entries.begin(batch)) {
+            followed.remove(deleted);
+            keys.forget(deleted);
         }
-        return use(bytes);
-    }
-
-    Object get(Entry entry) {
-        if (entry.written || open == null || !open.replays(entry.stored.batch())) {
-            return entry.value;
-        }
-        if (entry.replayed == null) {
-            entry.replayed = codec.decode(entry.stored.previous());
-        }
-        return entry.replayed;
-    }
-
-    void put(Entry entry, Object value) {
-        entry.value = value;
-        entry.written = true;
-        entry.deleted = false;
-    }
-
-    /** A batch only sets the value to null, because its replay needs the previous one. */
-    void remove(Entry entry) {
-        put(entry, null);
-        if (open == null) {
-            entry.deleted = true;
+        if (batch.replays(last)) {
+            followed.beforeReplay(intervalBeforeBatch);
         } else {
-            removals.add(new Removal(open, entry.key));
-            removalsChanged = true;
+            intervalBeforeBatch = writtenInterval;
+        }
+        last = batch;
+        noteBatch();
+    }
+
+    /** Forgets the open batch, after the store has discarded it. */
+    void abort() {
+        entries.reload();
+        keys.reload();
+        followed.beforeReplay(writtenInterval);
+        if (hasStoredClasses) {
+            store.put(Keys.classes(0), format.codec().classes());
         }
     }
 
-    /** Returns all entries, among them those of the open batch, for {@link #tuple}. */
-    Iterator<Map.Entry<byte[], byte[]>> scan() {
-        used.forEach(this::stage);
-        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(store.entries(), 0), false).filter(e -> !Keys.isRecord(e.getKey())).iterator();
+    Object get(List<Object> key) {
+        return read(keys.find(key, false));
     }
 
-    /** Returns the fields of a key, followed by its value. A query's scan leaves nothing on the heap. */
-    List<Object> tuple(Map.Entry<byte[], byte[]> scanned) {
-        Entry cached = cache.get(ByteBuffer.wrap(scanned.getKey()));
-        Object value = cached != null && cached.used ? cached.value : codec.decode(Versions.parse(scanned.getValue()).current());
-        List<Object> tuple = keys.decode(scanned.getKey());
-        tuple.add(open == null || Codec.isPlain(value) ? value : use(scanned.getKey()).value);
+    void put(List<Object> key, Object value) {
+        byte[] bytes = keys.find(key, true);
+        if (copying) {
+            entries.put(bytes, format.encodeValue(value));
+        } else {
+            followed.put(bytes, value);
+        }
+    }
+
+    void remove(List<Object> key) {
+        byte[] bytes = keys.find(key, isInBatch());
+        followed.remove(bytes);
+        entries.delete(bytes);
+        if (!isInBatch()) {
+            keys.forget(bytes);
+        }
+    }
+
+    /** Returns the keys of all entries, among them those of the open batch, for {@link #tuple}. */
+    Iterator<byte[]> scan() {
+        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(entries.entries(), 0), false).map(Map.Entry::getKey)
+                .filter(key -> !Keys.isRecord(key)).iterator();
+    }
+
+    /** Returns the fields of a key, followed by its value. In a replay, a mutable value is the one that {@link #get} returns. */
+    List<Object> tuple(byte[] key) {
+        Object value = read(key);
+        if (isInBatch() && entries.isReplayed(key)) {
+            Object latest = format.decodeValue(entries.latest(key));
+            value = Codec.hasIdentity(latest) ? value : latest;
+        }
+        List<Object> tuple = keys.fieldsOf(key);
+        tuple.add(value);
         return tuple;
     }
 
     /** Ends the open batch or query, and puts all its changes into the store. The caller commits them. */
     void end() {
-        for (Entry entry : used) {
-            stage(entry);
-            if (entry.deleted) {
-                delete(entry.key);
+        if (isDue || followed.hasUsedValueChanged()) {
+            writtenInterval = followed.checkpoint();
+            isDue = false;
+        }
+        if (isInBatch()) {
+            followed.deleteUnusedRecords(); // Outside a batch, that could delete one which a replay needs.
+        }
+        entries.end();
+        if (format.codec().classesChanged()) {
+            store.put(Keys.classes(0), format.codec().classes());
+            hasStoredClasses = true;
+        }
+    }
+
+    private Object read(byte[] key) {
+        Object value = followed.get(key);
+        byte[] bytes = value == null ? entries.get(key) : null;
+        if (bytes == null) {
+            return value;
+        }
+        value = format.decodeValue(bytes);
+        if (!copying && Codec.hasIdentity(value)) {
+            if (isInBatch() && entries.isReplayed(key)) {
+                entries.put(key, bytes); // A followed value outlasts the replay, so the store must go back to it too.
             }
-            entry.used = false;
-            entry.written = false;
-            entry.replayed = null;
+            followed.loaded(key, value, bytes);
         }
-        used.clear();
-        open = null;
-        if (removalsChanged) {
-            Metadata.REMOVALS.write(store, removals.stream().map(r -> r.batch.line() + "\t" + Base64.getEncoder().encodeToString(r.key)).toList());
-            removalsChanged = false;
-        }
-        if (codec.classesChanged()) {
-            store.put(Keys.classes(0), codec.classes());
-        }
-        for (Iterator<Entry> eldest = cache.values().iterator(); weight > cacheBytes; eldest.remove()) {
-            weight -= eldest.next().weight();
-        }
-    }
-
-    private Entry use(byte[] key) {
-        ByteBuffer wrapped = ByteBuffer.wrap(key);
-        Entry entry = cache.get(wrapped);
-        if (entry == null) {
-            entry = new Entry(key);
-            entry.stored = Versions.parse(key.length > Store.MAX_KEY_BYTES ? null : store.get(key));
-            entry.value = codec.decode(entry.stored.current());
-            cache.put(wrapped, entry);
-            weight += entry.weight();
-        }
-        if (!entry.used) {
-            entry.used = true;
-            used.add(entry);
-        }
-        return entry;
-    }
-
-    private void stage(Entry entry) {
-        if (!entry.written && differs(entry.replayed, entry.stored.previous())) {
-            put(entry, entry.replayed);
-        }
-        if (entry.written || differs(entry.value, entry.stored.current())) {
-            Versions next = entry.stored.update(open == null ? Batch.NONE : open, codec.encode(entry.value));
-            byte[] bytes = next.toBytes();
-            checkSize("a value with its previous version", bytes, Codec.MAX_BYTES);
-            store.put(entry.key, bytes);
-            // A decoded value can encode differently without a change. That must not make a replay start from the failed attempt's value.
-            entry.written |= !next.batch().equals(entry.stored.batch());
-            weight -= entry.weight();
-            entry.stored = next;
-            weight += entry.weight();
-        }
-    }
-
-    private boolean differs(Object value, byte[] stored) {
-        return !Codec.isPlain(value) && !Arrays.equals(codec.encode(value), stored);
-    }
-
-    private void delete(byte[] key) {
-        store.delete(key);
-        keys.forget(key);
-        Entry cached = cache.remove(ByteBuffer.wrap(key));
-        if (cached != null) {
-            weight -= cached.weight();
-        }
-    }
-
-    private void checkSize(String what, byte[] bytes, int limit) {
-        if (bytes.length > limit) {
-            throw new TridentStateError(name, what + " takes " + bytes.length + " of at most " + limit + " bytes", TridentStateError.SHRINK);
-        }
+        return value;
     }
 }

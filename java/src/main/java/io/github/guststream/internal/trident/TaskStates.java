@@ -2,6 +2,7 @@
 
 package io.github.guststream.internal.trident;
 
+import io.github.guststream.internal.provider.ProviderSettings;
 import io.github.guststream.internal.store.Store;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,7 +107,8 @@ final class TaskStates {
         Position position = new Position(name, store, () -> fingerprint.streams().stream().mapToLong(environment.coordinator).max().orElse(0),
                 environment);
         Admission.admit(name, store, position, fingerprint, fingerprints, "drop".equals(conf.get("gust.state.on.change")));
-        StoredMapState state = new StoredMapState(name, store, position, StoredMapState.CACHE_BYTES);
+        Table.Settings settings = new Table.Settings(ProviderSettings.of(conf, name).copyValues(), Long.MAX_VALUE);
+        StoredMapState state = new StoredMapState(name, store, position, settings);
         made.add(state);
         all.add(state);
         return state;

@@ -4,6 +4,7 @@ package io.github.guststream.internal.trident;
 
 import io.github.guststream.internal.codec.Codec;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /** A stored entry: its encoded value, the batch that wrote it, and the value from which a replay of that batch starts. */
 record Versions(Batch batch, byte[] current, byte[] previous) {
@@ -21,6 +22,10 @@ record Versions(Batch batch, byte[] current, byte[] previous) {
     /** Only a new transaction replaces the previous value. A query may write between a batch and its replay, which still needs it. */
     Versions update(Batch writer, byte[] value) {
         return writer.isTransaction() && !writer.replays(batch) ? new Versions(writer, value, current) : new Versions(batch, value, previous);
+    }
+
+    boolean hasPrevious() {
+        return !Arrays.equals(previous, NULL);
     }
 
     byte[] toBytes() {

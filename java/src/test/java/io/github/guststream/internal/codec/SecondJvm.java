@@ -79,10 +79,6 @@ public abstract class SecondJvm {
 
     protected abstract State open(MemoryStore store);
 
-    protected boolean sharesObjects() {
-        return true;
-    }
-
     private static Object key(Random random) {
         Channel channel = Channel.values()[random.nextInt(Channel.values().length)];
         int n = random.nextInt(2);
@@ -114,7 +110,7 @@ public abstract class SecondJvm {
             State state = tasks.get(taskOf(key));
             state.commit.accept(() -> {
                 Cell cell = cellOf(state, key);
-                if (sharesObjects() && taskOf(other) == taskOf(key) && action < 3) {
+                if (taskOf(other) == taskOf(key) && action < 3) {
                     share(action, state, cell, other);
                 }
                 long visits = ++cell.visits;

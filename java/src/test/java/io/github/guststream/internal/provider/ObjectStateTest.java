@@ -254,4 +254,30 @@ class ObjectStateTest {
         StateFormat.ofCodec(store, null, true);
         assertNull(store.get(key));
     }
+
+    @Test
+    void aKeyWithoutEqualsIsFoundAsOnStormOrRefused() {
+        KeyValueState<Object, Long> counts = store.open();
+        int[] key = {1};
+        counts.put(key, 1L);
+        key[0] = 2;
+        assertEquals(1L, counts.get(key));
+        assertSame(key, counts.iterator().next().getKey());
+        counts.put(List.of(new int[] {3}), 3L);
+        for (Object other : List.of(new int[] {1}, List.of(new int[] {3}))) {
+            String message = assertThrows(IllegalArgumentException.class, () -> counts.get(other)).getMessage();
+            assertTrue(message.contains("same content but are not equal (int[])"), message);
+        }
+        counts.delete(key);
+        counts.put(new int[] {1}, 2L);
+        counts.commit();
+        assertEquals(2L, store.<Object, Long>open().get(new int[] {1}));
+    }
+
+    @Test
+    void withCopyValuesTheContentOfAKeyDecides() {
+        KeyValueState<Object, Long> counts = store.open("{\"copyValues\": true}", 0);
+        counts.put(new int[] {1}, 1L);
+        assertEquals(1L, counts.get(new int[] {1}));
+    }
 }

@@ -101,10 +101,9 @@ class SharedObjectsTest {
         state.put(-1, new Node());
         state.put(-2, state.get(-1));
         for (int i = 0; i < 20_000; i++) {
-            state.put(0, new Node());
-            state.put(1, state.get(0));
-            state.put(2 + i % 2, state.get(0));
-            if (i % 2 == 0) {
+            state.put(i % 100, new Node());
+            state.put(100 + i % 100, state.get(i % 100));
+            if (i % 100 == 99) {
                 state.prepareCommit(i);
             }
         }

@@ -3,14 +3,15 @@
 package io.github.guststream.internal.trident;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.guststream.internal.codec.Codec;
 import io.github.guststream.internal.store.MemoryStore;
 import io.github.guststream.internal.store.Store;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -37,7 +38,7 @@ class StoredMapStateTest {
     private final List<String> warnings = new ArrayList<>();
     private boolean accepted = true;
     private MemoryStore store = new MemoryStore();
-    private long cacheBytes = StoredMapState.CACHE_BYTES;
+    private Table.Settings settings = new Table.Settings(false, Long.MAX_VALUE);
     private long coordinator = 1;
     private StoredMapState state;
 
@@ -69,7 +70,7 @@ class StoredMapStateTest {
             warnings.add(text);
             return () -> accepted;
         });
-        state = new StoredMapState(NAME, store, new Position(NAME, store, () -> coordinator, environment), cacheBytes);
+        state = new StoredMapState(NAME, store, new Position(NAME, store, () -> coordinator, environment), settings);
     }
 
     @Test
@@ -141,7 +142,7 @@ class StoredMapStateTest {
 
     private MemoryMapState<Object> startBoth(int seed) {
         store = new MemoryStore();
-        cacheBytes = List.of(0L, 2000L, StoredMapState.CACHE_BYTES).get(seed % 3);
+        settings = new Table.Settings(false, seed % 50 == 0 ? 4000 : Long.MAX_VALUE);
         crash();
         return new MemoryMapState<>(UUID.randomUUID().toString());
     }
@@ -265,13 +266,62 @@ class StoredMapStateTest {
     }
 
     @Test
-    void theCacheIsBounded() {
-        Object value = new AtomicLong(3);
-        batch(1, () -> state.set(value));
-        assertTrue(value == state.get());
-        batch(2, () -> state.multiPut(A, List.of(new byte[(int) StoredMapState.CACHE_BYTES])));
-        assertFalse(value == state.get());
-        assertEquals("3", state.get().toString());
+    void onlyTheValuesThatAreStillReferredToStayOnTheHeap() {
+        settings = new Table.Settings(false, 1 << 20);
+        crash();
+        AtomicLong kept = new AtomicLong(3);
+        batch(1, () -> state.multiPut(List.of(List.of("a"), List.of("b")), List.of(kept, new AtomicLong(7))));
+        WeakReference<Object> dropped = new WeakReference<>(state.multiGet(List.of(List.of("b"))).get(0));
+        batch(2, () -> state.set(new byte[1 << 20]));
+        assertNull(dropped.get());
+        kept.incrementAndGet();
+        state.advance(3);
+        state.flush();
+        crash();
+        assertEquals("[4, 7]", state.multiGet(List.of(List.of("a"), List.of("b"))).toString());
+    }
+
+    @Test
+    void aReplayKeepsFollowingAValueFromAnEarlierBatch() {
+        AtomicLong kept = new AtomicLong();
+        batch(1, () -> state.multiPut(A, List.of(kept)));
+        count(2);
+        state.beginCommit(2L);
+        state.abort();
+        count(2);
+        batch(3, kept::incrementAndGet);
+        crash();
+        assertEquals("[1]", state.multiGet(A).toString());
+    }
+
+    @Test
+    void aReplayAfterACrashDoesNotStartFromWhatAQueryHasRead() {
+        batch(1, () -> state.set(new AtomicLong()));
+        batch(2, () -> ((AtomicLong) state.get()).incrementAndGet());
+        crash();
+        assertEquals("1", state.get().toString());
+        state.flush();
+        batch(2, () -> assertEquals(1, ((AtomicLong) state.get()).incrementAndGet()));
+    }
+
+    @Test
+    void withCopyValuesOnlyAPutStoresAValue() {
+        settings = new Table.Settings(true, Long.MAX_VALUE);
+        crash();
+        batch(1, () -> state.set(new AtomicLong(1)));
+        batch(2, () -> ((AtomicLong) state.get()).incrementAndGet());
+        batch(3, () -> state.multiPut(List.of(List.of(new int[] {1})), List.of(5L)));
+        assertEquals("1", state.get().toString());
+        assertEquals(List.of(5L), state.multiGet(List.of(List.of(new int[] {1}))));
+    }
+
+    @Test
+    void aKeyWithoutEqualsIsFoundAsOnStormOrRefused() {
+        int[] key = {1};
+        batch(1, () -> state.multiPut(List.of(List.of(key)), List.of(5L)));
+        assertEquals(List.of(5L), state.multiGet(List.of(new Values(key))));
+        assertSame(key, state.getTuples().next().get(0));
+        assertMentions(assertThrows(IllegalArgumentException.class, () -> state.multiGet(List.of(List.of(new int[] {1})))), NAME, "int[]", "copyValues");
     }
 
     @Test

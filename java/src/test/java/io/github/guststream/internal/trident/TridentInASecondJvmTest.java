@@ -9,14 +9,9 @@ import java.util.List;
 /** Keeps the programs' entries in Trident's table, with one batch for each step. */
 public class TridentInASecondJvmTest extends SecondJvm {
     @Override
-    protected boolean sharesObjects() {
-        return false;
-    }
-
-    @Override
     protected State open(MemoryStore store) {
-        Table table = new Table("b-0/trident-state1", store, 10_000);
-        return new State(key -> table.get(table.find(List.of(key), false)), (key, value) -> table.put(table.find(List.of(key), true), value), step -> {
+        Table table = new Table("b-0/trident-state1", store, new Table.Settings(false, 60_000));
+        return new State(key -> table.get(List.of(key)), (key, value) -> table.put(List.of(key), value), step -> {
             table.begin(Batch.NONE);
             step.run();
             table.end();

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.trident;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.github.guststream.internal.store.MemoryStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs random batches on values that share objects, with failed attempts and crashes. A plain map runs each batch once. */
+class SharedObjectsInReplaysTest {
+    private static final int KEYS = 8;
+
+    private MemoryStore store;
+    private Table table;
+
+    static final class Node {
+        long count;
+        Node next;
+    }
+
+    private static List<Long> run(long seed, Function<Integer, Object> get, BiConsumer<Integer, Object> put) {
+        Random random = new Random(seed);
+        List<Long> seen = new ArrayList<>();
+        for (int steps = random.nextInt(6); steps > 0; steps--) {
+            int key = random.nextInt(KEYS);
+            Node node = get.apply(key) instanceof Node stored ? stored : new Node();
+            Node other = (Node) get.apply(random.nextInt(KEYS));
+            switch (random.nextInt(6)) {
+                case 0 -> node.next = other;
+                case 1 -> node.next = other == null ? new Node() : other.next;
+                case 2 -> put.accept(random.nextInt(KEYS), node);
+                case 3 -> put.accept(key, null);
+                default -> put.accept(key, node);
+            }
+            for (int depth = 0; depth < 3 && node != null; depth++) {
+                seen.add(++node.count);
+                node = node.next;
+            }
+        }
+        return seen;
+    }
+
+    private void crash() {
+        store = store.reopen();
+        table = new Table("b-0/trident-state1", store, new Table.Settings(false, Long.MAX_VALUE));
+    }
+
+    private List<Long> attempt(long txid, long program, boolean commits) {
+        Batch batch = new Batch(0, txid);
+        Metadata.LAST_BATCH.write(store, List.of(batch.line()));
+        table.begin(batch);
+        List<Long> seen = run(program, key -> table.get(List.of(key)), (key, value) -> table.put(List.of(key), value));
+        if (commits) {
+            table.end();
+            store.commit();
+        } else {
+            store.discard();
+            table.abort();
+        }
+        return seen;
+    }
+
+    private void compare(int seed, int batches) {
+        Random random = new Random(seed);
+        Map<Integer, Object> plain = new HashMap<>();
+        store = new MemoryStore();
+        crash();
+        for (long txid = 1; txid <= batches; txid++) {
+            long program = random.nextLong();
+            List<Long> expected = run(program, plain::get, plain::put);
+            while (random.nextInt(4) == 0) {
+                assertEquals(expected, attempt(txid, program, random.nextBoolean()), "seed " + seed + ", batch " + txid);
+                if (random.nextBoolean()) {
+                    crash();
+                }
+            }
+            assertEquals(expected, attempt(txid, program, true), "seed " + seed + ", batch " + txid);
+            if (random.nextInt(8) == 0) {
+                crash();
+            }
+        }
+    }
+
+    @Test
+    void eachBatchCountsOnce() {
+        compare(0, 100);
+    }
+
+    @Test
+    @Tag("long")
+    void eachBatchCountsOnceInManyPrograms() {
+        for (int seed = 1; seed < 20; seed++) {
+            compare(seed, 100);
+        }
+    }
+}
