@@ -90,7 +90,7 @@ func TestStateFollowsItsGrouping(t *testing.T) {
 	countsGoOn()
 	r.expect(true, "", "rollback", name)
 	countsGoOn()
-	r.expect(true, "healthy", grouped("fields: [item, shop]", "--update")...)
+	r.expect(true, "Version 4 of words is running", grouped("fields: [item, shop]", "--update")...)
 	countsGoOn()
 	r.expect(false, "gust.state.regrouped=count", grouped("grouping: shuffle", "--update")...)
 
