@@ -72,7 +72,7 @@ func TestTapOnJavaWorkers(t *testing.T) {
 			if key == "" {
 				r.await("the reason", func() bool {
 					text, err := r.gust("tap", name, "count")
-					return err != nil && strings.Contains(text, "without gust's launcher")
+					return err != nil && strings.Contains(text, "without gust's extensions")
 				})
 				return
 			}
