@@ -49,6 +49,7 @@ func newMovedCount(t *testing.T, redisPort int) *movedCount {
 	return &movedCount{jar: jar, out: t.TempDir(), conf: []string{
 		"topology.classpath=" + redisJars(t), "topology.state.provider=org.apache.storm.redis.state.RedisKeyValueStateProvider",
 		fmt.Sprintf(`topology.state.provider.config={"jedisPoolConfig":{"host":"127.0.0.1","port":%d,"timeout":60000}}`, redisPort),
+		"topology.fall.back.on.java.serialization=true", // Without it, Storm 3.1 and later refuse a key of an unregistered class.
 	}}
 }
 
