@@ -145,7 +145,7 @@ func TestPlannedMovesAreGivenUp(t *testing.T) {
 		from := busy[slices.IndexFunc(busy, func(name string) bool { return slices.Contains(m.site.SlotPorts(name), port) })]
 		fault.strike(from)
 		if e, err := m.nth(i+1, cluster.MoveGivenUp), <-answer; err == nil || !strings.Contains(e.Why, fault.why) {
-			t.Fatalf("%s: answer %v, event %+v", fault.why, err, e)
+			t.Fatalf("%s: answer %v, after these events:\n%s", fault.why, err, m.gust("events"))
 		}
 		fault.after(from)
 	}
