@@ -6,6 +6,7 @@ package config
 
 import (
 	"fmt"
+	"net"
 
 	"github.com/gust-stream/gust/internal/netio/trust"
 )
@@ -34,14 +35,24 @@ func HostKeys() []string {
 	return []string{NimbusSeeds, StormZookeeperServers, StormLocalHostname, DrpcServers, GustGatewayHost, GustGatewayHosts}
 }
 
-// NamedHosts returns the values of [HostKeys].
+// NamedHosts returns the hosts of all [HostKeys].
 func NamedHosts(conf Conf) []string {
 	var hosts []string
 	for _, key := range HostKeys() {
-		for _, host := range conf.Strings(key) {
-			if host != "" {
-				hosts = append(hosts, host)
-			}
+		hosts = append(hosts, HostsOf(conf, key)...)
+	}
+	return hosts
+}
+
+// HostsOf returns the hosts that a key names, without the port that a seed of Nimbus may have.
+func HostsOf(conf Conf, key string) []string {
+	var hosts []string
+	for _, host := range conf.Strings(key) {
+		if name, _, err := net.SplitHostPort(host); err == nil {
+			host = name
+		}
+		if host != "" {
+			hosts = append(hosts, host)
 		}
 	}
 	return hosts

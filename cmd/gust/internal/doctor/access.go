@@ -64,10 +64,10 @@ const localhostAddress = "127.0.0.1"
 // loopbackHosts returns the hosts that some keys name, or else the first setting that names another host.
 func loopbackHosts(conf config.Conf, keys []string) (hosts []string, outside string) {
 	for _, key := range keys {
-		for _, host := range conf.Strings(key) {
+		for _, host := range config.HostsOf(conf, key) {
 			if trust.IsLoopback(host) {
 				hosts = append(hosts, host)
-			} else if host != "" {
+			} else {
 				return nil, fmt.Sprintf("%s names %s", key, host)
 			}
 		}

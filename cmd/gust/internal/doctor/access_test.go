@@ -30,6 +30,8 @@ func TestWhereDaemonsListen(t *testing.T) {
 		{"ui", "", "", "127.0.0.1", "localhost", ""},
 		{"nimbus", "", "nimbus.seeds: [127.0.0.1, LOCALHOST]", "127.0.0.1", "localhost", ""},
 		{"nimbus", "", "nimbus.seeds: ['::1']\nstorm.zookeeper.servers: ['::1']", "::1", "::1", ""},
+		{"nimbus", "", "nimbus.seeds: [localhost, 'localhost:6628']", "127.0.0.1", "localhost", ""},
+		{"nimbus", "", "nimbus.seeds: ['node1:6628']", "", "", "nimbus.seeds names node1"},
 		{"nimbus", "", "nimbus.seeds: [127.0.0.2]", "", "localhost", ""},
 		{"supervisor", "127.0.0.2", "", "127.0.0.2", "127.0.0.2", ""},
 		{"nimbus", "0.0.0.0", "", "0.0.0.0", "", "--bind is 0.0.0.0"},

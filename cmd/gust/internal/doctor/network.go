@@ -52,7 +52,7 @@ func checkHostname(ctx context.Context, in Input) Finding {
 		return f
 	}
 	f.Detail = fmt.Sprintf("%s is %v", name, addrs)
-	if trust.IsLoopback(name) && !allLoopback(in.Conf.Strings(config.NimbusSeeds)) {
+	if trust.IsLoopback(name) && !allLoopback(config.HostsOf(in.Conf, config.NimbusSeeds)) {
 		f.note(Differs, "Nimbus on another machine cannot reach this one by that name", action)
 	}
 	return f
