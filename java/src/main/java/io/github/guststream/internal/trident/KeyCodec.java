@@ -59,7 +59,7 @@ final class KeyCodec {
     }
 
     void forget(byte[] key) {
-        if (index != null) {
+        if (index != null && !Keys.isRecord(key)) {
             index.remove(decode(key));
         }
     }

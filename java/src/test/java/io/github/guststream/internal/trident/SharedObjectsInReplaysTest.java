@@ -3,6 +3,7 @@
 package io.github.guststream.internal.trident;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.guststream.internal.store.MemoryStore;
 import java.util.ArrayList;
@@ -88,6 +89,33 @@ class SharedObjectsInReplaysTest {
                 crash();
             }
         }
+    }
+
+    @Test
+    void anUnusedObjectIsDeletedOnlyAfterTheReplayThatNeedsIt() {
+        store = new MemoryStore();
+        crash();
+        int pairs = 1500;
+        for (long txid = 1; txid <= 8; txid++) {
+            for (int attempt = 0; attempt <= txid % 2; attempt++) {
+                table.begin(new Batch(0, txid));
+                for (int i = 0; i < pairs; i++) {
+                    Node next = new Node();
+                    next.count = table.get(List.of(List.of(i))) instanceof Node old ? old.count + 1 : 1;
+                    assertEquals(txid, next.count);
+                    table.put(List.of(List.of(i)), next);
+                    table.put(List.of(i), next);
+                }
+                table.end();
+                store.commit();
+            }
+            crash();
+            table.get(List.of(List.of(-1))); // A key that is not plain makes the table index its keys.
+        }
+        attempt(9, 0, true);
+        List<Object> stored = new ArrayList<>();
+        store.entries().forEachRemaining(stored::add);
+        assertTrue(stored.size() < 6 * pairs, stored.size() + " entries are stored");
     }
 
     @Test
