@@ -164,7 +164,7 @@ func (r *records) collect(task int, key string, value []byte) error {
 		r.keepFixture(key, value)
 		return nil
 	case strings.HasPrefix(key, fieldstate.SharedPrefix):
-		return fmt.Errorf("several values of task %d share an object, which their new tasks could not do; "+
+		return fmt.Errorf("several values of task %d share an object, and would get separate copies of it on different tasks; "+
 			"keep the bolt's number of tasks, and change its executors or workers with storm rebalance", task)
 	case key == fieldstate.ClassesKey(0):
 	case r.encoder == fieldstate.TridentEncoder &&
