@@ -34,15 +34,24 @@ type aside struct {
 	End    uint64
 }
 
+// value returns a copy, which is empty for nil.
+func (a *aside) value() aside {
+	if a == nil {
+		return aside{}
+	}
+	return *a
+}
+
 // journaledFrom returns the position from which the journal is needed for the namespace.
-func (s *saved) journaledFrom() uint64 { return max(s.Position, s.Aside.End) }
+func (s *saved) journaledFrom() uint64 { return max(s.Position, s.Aside.value().End) }
 
 // stored returns all that the namespace has in image files.
-func (s *saved) stored() []image { return slices.Concat(s.Images, s.Aside.Chunks) }
+func (s *saved) stored() []image { return slices.Concat(s.Images, s.Aside.value().Chunks) }
 
 // setAside returns an entry of the manifest that no longer needs the journal before end.
 func (t *snapshot) setAside(one saved, end uint64) (*saved, error) {
-	one.Aside.Chunks = slices.Clone(one.Aside.Chunks)
+	from := one.journaledFrom()
+	one.Aside = &aside{Chunks: slices.Clone(one.Aside.value().Chunks), End: end}
 	var chunk []byte
 	flush := func() error {
 		written, err := t.file.add(part{}, binary.LittleEndian.AppendUint32(chunk, crc32.Checksum(chunk, crc32.MakeTable(crc32.Castagnoli))))
@@ -50,7 +59,7 @@ func (t *snapshot) setAside(one saved, end uint64) (*saved, error) {
 		chunk = chunk[:0]
 		return err
 	}
-	for r, err := range t.store.journal.Read(one.journaledFrom()) {
+	for r, err := range t.store.journal.Read(from) {
 		damage, isDamage := errors.AsType[*journal.DamageError](err)
 		isOfAnother := isDamage && damage.Known && damage.Tag != one.ID
 		switch {
@@ -69,7 +78,6 @@ func (t *snapshot) setAside(one saved, end uint64) (*saved, error) {
 			}
 		}
 	}
-	one.Aside.End = end
 	if len(chunk) == 0 {
 		return &one, nil
 	}
@@ -82,7 +90,7 @@ func (s *Store) records(ctx context.Context, from uint64, states map[uint64]*sav
 	return func(yield func(journal.Record, error) bool) {
 		ends := map[uint64]uint64{}
 		for id, one := range maps.Clone(states) {
-			if one.Aside.End == 0 {
+			if one.Aside == nil {
 				continue
 			}
 			ends[id] = one.Aside.End

@@ -79,7 +79,7 @@ func (s *Store) planLoads(states map[uint64]*saved, inMemory map[uint64]*table.T
 	tails := map[uint64]*journalTail{}
 	var unread int64
 	for id, one := range states {
-		if inMemory[id] == nil && len(one.Images) > 0 && one.Aside.End == 0 { // A tail reads only from the journal.
+		if inMemory[id] == nil && len(one.Images) > 0 && one.Aside == nil { // A tail reads only from the journal.
 			tails[id] = newJournalTail(one)
 			unread += imageBytes(one.Images)
 		}

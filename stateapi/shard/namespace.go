@@ -83,7 +83,7 @@ type saved struct {
 	Mark    []byte   `json:",omitempty"` // the replication mark; see Store.SetMark
 	Changes []Change `json:",omitempty"` // the changes since Mark
 	Images  []image  `json:",omitempty"` // the images in the newest snapshot
-	Aside   aside    `json:",omitzero"`  // the records that were taken out of the journal while it was damaged
+	Aside   *aside   `json:",omitempty"` // the records that were taken out of the journal while it was damaged; a pointer, as few have any
 	Damaged string   `json:",omitempty"` // describes the data that was lost, if any
 }
 

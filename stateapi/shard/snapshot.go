@@ -85,7 +85,7 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 			s.retained.Delete(old[0].File) // The manifest now decides whether a staged state's file is needed.
 		}
 		e.n.saved.Position, e.n.saved.Images = e.position, e.images
-		e.n.saved.Aside = aside{}
+		e.n.saved.Aside = nil
 		e.n.adopted = nil
 		e.n.mu.Unlock()
 	}
@@ -210,7 +210,7 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		}
 		one.Images = images
 	}
-	one.Aside = aside{}
+	one.Aside = nil
 	t.done = append(t.done, entry{n, one.Position, one.Images})
 	return t.add(&one)
 }

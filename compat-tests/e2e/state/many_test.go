@@ -15,10 +15,11 @@ import (
 )
 
 // TestManySmallStates keeps 10,000 states of ten keys and counts all that the server's process then takes more: heap, tables, whatever it maps. A few states
-// come before, for which it reads its program into memory.
+// come before, for which it reads its program into memory. The server collects often, or the result would depend on when it last did.
 func TestManySmallStates(t *testing.T) {
+	t.Setenv("GOGC", "10")
 	b := newServed(t, nil, false)
-	const first, states, most = 200, 10_000, 2 << 10
+	const first, states, most = 200, 10_000, 1400
 	keepSmall(t, b, 0, first)
 	before := b.memory(t)
 	keepSmall(t, b, first, first+states)
