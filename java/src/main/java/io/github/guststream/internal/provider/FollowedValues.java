@@ -31,6 +31,7 @@ public final class FollowedValues {
     private final StateFormat format;
     private final SharedObjects shared;
     private final UnusedRecords unused;
+    private final AbandonedValues abandoned;
     private final ReleasePace pace;
     private final Thread executor = Thread.currentThread();
     private Map<Key, Followed> values = new HashMap<>();
@@ -40,6 +41,8 @@ public final class FollowedValues {
     private int interval = 1;
     /** The store's version after the last writing of all changes. */
     private long writtenVersion;
+    /** The estimated heap of the abandoned values, in bytes. */
+    private long abandonedWeight;
 
     public FollowedValues(ByteStore store, StateFormat format, long maxBytes) {
         this.store = store;
@@ -47,6 +50,7 @@ public final class FollowedValues {
         shared = format.shared;
         shared.loadWith(this::loadShared);
         unused = new UnusedRecords(store, format);
+        abandoned = new AbandonedValues(store);
         pace = new ReleasePace(store, maxBytes);
     }
 
@@ -114,7 +118,8 @@ public final class FollowedValues {
         } else {
             long start = System.nanoTime();
             writeChanges(0);
-            pace.compared(System.nanoTime() - start, values.values().stream().mapToLong(followed -> followed.lastUse < interval ? followed.weight : 0).sum());
+            long idle = values.values().stream().mapToLong(followed -> followed.lastUse < interval ? followed.weight : 0).sum();
+            pace.compared(System.nanoTime() - start, idle + abandonedWeight);
         }
         return interval++;
     }
@@ -131,6 +136,7 @@ public final class FollowedValues {
     }
 
     private void writeChanges(int awaitingPut) {
+        abandoned.check();
         findSharing();
         List<Followed> all = new ArrayList<>(values.values());
         List<Followed> changed = all.stream().filter(this::writeIfChanged).toList();
@@ -209,7 +215,15 @@ public final class FollowedValues {
 
     /** Is like {@link #afterRollback} for work that is repeated, and so gets each value again that it has got before. */
     public void beforeReplay(int committed) {
+        values.values().stream().filter(followed -> followed.lastUse > committed).forEach(followed -> abandoned.add(followed.value));
         forget(followed -> followed.lastUse > committed);
+        watchAbandoned();
+    }
+
+    private void watchAbandoned() {
+        long weight = abandoned.watch(values.values(), bytes -> ENTRY_BYTES + bytes * HEAP_PER_ENCODED_BYTE);
+        pace.grow(weight - abandonedWeight);
+        abandonedWeight = weight;
     }
 
     private void forget(Predicate<Followed> isUndone) {
@@ -329,6 +343,7 @@ public final class FollowedValues {
             }
         }
         dropUnreachable();
+        watchAbandoned();
         pace.released();
     }
 
@@ -353,7 +368,7 @@ public final class FollowedValues {
             pace.grow(-followed.weight);
         }
         all.removeIf(followed -> followed.weak == null);
-        pace.collectGarbage();
+        abandoned.thinOut(pace::collectGarbage);
         all.forEach(followed -> followed.survivors = followed.weak.survivors());
         all.removeIf(followed -> followed.survivors.isEmpty());
         all.stream().filter(followed -> followed.ids != null).forEach(group -> group.ids.forEach(id -> surviving.put(id, group)));

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.storm.topology.FailedException;
 import org.apache.storm.trident.state.ValueUpdater;
@@ -27,6 +28,8 @@ import org.apache.storm.trident.testing.MemoryMapState;
 import org.apache.storm.tuple.Values;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the state with Storm's, and checks what it keeps through crashes, replays and restarted txids. */
 @SuppressWarnings({"rawtypes", "unchecked"})
@@ -292,6 +295,40 @@ class StoredMapStateTest {
         batch(3, kept::incrementAndGet);
         crash();
         assertEquals("[1]", state.multiGet(A).toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aChangeThroughAReferenceFromAFailedAttemptFailsItsBatch(boolean wasCommitted, boolean isReleased) {
+        settings = new Table.Settings(false, isReleased ? 1 << 19 : Long.MAX_VALUE);
+        crash();
+        batch(1, () -> state.multiPut(A, List.of(new ArrayList<>(List.of(new AtomicLong())))));
+        Supplier<AtomicLong> get = () -> ((List<AtomicLong>) state.multiGet(A).get(0)).get(0);
+        state.beginCommit(2L);
+        AtomicLong kept = get.get();
+        kept.incrementAndGet();
+        if (wasCommitted) {
+            state.commit(2L);
+        }
+        batch(2, () -> get.get().incrementAndGet());
+        batch(3, () -> state.set(new byte[1 << 20]));
+        Exception refusal = assertThrows(IllegalStateException.class, () -> batch(4, kept::incrementAndGet));
+        assertMentions(refusal.getMessage(), NAME, "get the value from the state again");
+        crash();
+        batch(4, () -> get.get().incrementAndGet());
+        crash();
+        assertEquals(2, get.get().get());
+    }
+
+    @Test
+    void aFailedAttemptDoesNotKeepItsValuesOnTheHeap() {
+        settings = new Table.Settings(false, 1 << 19);
+        crash();
+        batch(1, () -> state.multiPut(A, List.of(new AtomicLong())));
+        WeakReference<Object> abandoned = new WeakReference<>(state.multiGet(A).get(0));
+        batch(1, () -> state.multiPut(A, List.of(new AtomicLong())));
+        batch(2, () -> state.set(new byte[1 << 20]));
+        assertNull(abandoned.get());
     }
 
     @Test
