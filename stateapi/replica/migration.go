@@ -131,8 +131,10 @@ func (c Config) advanceMigration(v View) Config {
 		h = MigrationTarget{Peer: v.Heir, Since: c.Epoch + 1, Stage: Copying}
 	}
 	switch {
+	case !s.alive(h.Peer):
+		h = h.failed("the target is unreachable")
 	case !s.canHost(h.Peer):
-		h = h.failed("the target is unreachable or cannot store keyed state")
+		h = h.failed("the target takes no keyed state, because its disk is full or it has been set aside")
 	case !s.alive(c.Owner):
 		h = h.failed("the source is unreachable")
 	case h.Is(v.Home):
