@@ -34,6 +34,7 @@ public final class Compare {
         this.socket = socket;
         conf.put("topology.name", "compare");
         conf.put("topology.submitter.user", "alice");
+        conf.put("topology.fall.back.on.java.serialization", true); // Storm 3.1 and later otherwise store only registered classes.
         conf.put("topology.state.provider.config", "{\"jedisPoolConfig\": {\"host\": \"127.0.0.1\", \"port\": " + port + "}}");
     }
 
