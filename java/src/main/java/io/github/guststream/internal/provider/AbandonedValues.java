@@ -9,11 +9,10 @@ import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 
@@ -24,14 +23,15 @@ import java.util.function.LongUnaryOperator;
 final class AbandonedValues implements Substitution {
     private record Watched(Object value, byte[] bytes) {}
 
-    private record StillFollowed() {}
+    private record StillFollowed(int index) {}
 
     private final Object state;
     /** Nothing that it writes is stored, so its classes stay out of the state's table. */
     private final Codec codec = new Codec(null, this);
     private final List<Watched> watched = new ArrayList<>();
-    /** The objects in the followed values. They may change, although an abandoned value holds them too. */
-    private Set<Object> followedParts = Set.of();
+    /** The objects in the followed values, and their indexes. They may change, although an abandoned value holds them too. */
+    private final List<Object> followedParts = new ArrayList<>();
+    private Map<Object, Integer> indexes = Map.of();
 
     AbandonedValues(Object state) {
         this.state = state;
@@ -44,14 +44,16 @@ final class AbandonedValues implements Substitution {
 
     /** Takes the present content of all values as the one that they must keep, and returns the sum of the weights for their encoded sizes. */
     long watch(Collection<Followed> followed, LongUnaryOperator weight) {
-        followedParts = Set.of();
+        forgetFollowedParts();
         if (watched.isEmpty()) {
             return 0;
         }
-        Set<Object> parts = Collections.newSetFromMap(new IdentityHashMap<>());
-        followed.forEach(one -> forEachPart(one.value, parts::add));
-        followedParts = parts;
-        watched.removeIf(one -> parts.contains(one.value));
+        followed.forEach(one -> forEachPart(one.value, followedParts::add));
+        indexes = new IdentityHashMap<>();
+        for (int i = 0; i < followedParts.size(); i++) {
+            indexes.put(followedParts.get(i), i);
+        }
+        watched.removeIf(one -> indexes.containsKey(one.value));
         watched.replaceAll(one -> new Watched(one.value, encode(one.value)));
         return watched.stream().mapToLong(one -> one.bytes == null ? 0 : one.bytes.length).map(weight).sum();
     }
@@ -72,9 +74,14 @@ final class AbandonedValues implements Substitution {
         List<WeakReference<Object>> weak = new ArrayList<>();
         watched.forEach(one -> forEachPart(one.value, part -> weak.add(new WeakReference<>(part))));
         watched.clear();
-        followedParts = Set.of();
+        forgetFollowedParts();
         collection.run();
         weak.stream().map(WeakReference::get).filter(Objects::nonNull).forEach(this::add);
+    }
+
+    private void forgetFollowedParts() {
+        followedParts.clear();
+        indexes = Map.of();
     }
 
     private void forEachPart(Object value, Consumer<Object> action) {
@@ -101,11 +108,12 @@ final class AbandonedValues implements Substitution {
 
     @Override
     public Object replace(Object object) {
-        return followedParts.contains(object) ? new StillFollowed() : object;
+        Integer index = indexes.isEmpty() ? null : indexes.get(object);
+        return index == null ? object : new StillFollowed(index);
     }
 
     @Override
     public Object resolve(Record decoded) {
-        return decoded;
+        return decoded instanceof StillFollowed part ? followedParts.get(part.index) : decoded;
     }
 }

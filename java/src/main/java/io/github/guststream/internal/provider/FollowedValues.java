@@ -12,6 +12,7 @@ import java.util.ConcurrentModificationException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -207,17 +208,32 @@ public final class FollowedValues {
      * to stays as it is, as in Storm's state. The bolt does not get it again, so all its later changes would otherwise be lost.
      */
     void afterRollback(int committed) {
-        forget(followed -> {
+        boolean hadRecords = values.values().stream().anyMatch(followed -> followed.ids != null);
+        returnToStore(followed -> {
             boolean wasPutAgain = followed.lastPut > committed && !followed.changedWithoutPut;
             return wasPutAgain || followed.firstPut > committed;
-        });
+        }, followed -> remove(followed.key));
+        List<Followed> changed = changedValues();
+        if (!changed.isEmpty()) {
+            // An unchanged value would keep alive the changes of the shared objects that it holds.
+            (hadRecords ? values.values() : changed).forEach(this::weaken);
+            dropUnreachable();
+        }
     }
 
-    /** Is like {@link #afterRollback} for work that is repeated, and so gets each value again that it has got before. */
+    /** Abandons each value that a failed attempt has used or changed, because the replay repeats all of its changes. */
     public void beforeReplay(int committed) {
-        values.values().stream().filter(followed -> followed.lastUse > committed).forEach(followed -> abandoned.add(followed.value));
-        forget(followed -> followed.lastUse > committed);
+        returnToStore(followed -> followed.lastUse > committed, this::abandon);
+        // A value differs from its bytes once a shared object that it holds has been abandoned.
+        for (List<Followed> changed = changedValues(); !changed.isEmpty(); changed = changedValues()) {
+            changed.forEach(this::abandon);
+        }
         watchAbandoned();
+    }
+
+    private void abandon(Followed followed) {
+        abandoned.add(followed.value);
+        remove(followed.key);
     }
 
     private void watchAbandoned() {
@@ -226,23 +242,21 @@ public final class FollowedValues {
         abandonedWeight = weight;
     }
 
-    private void forget(Predicate<Followed> isUndone) {
-        boolean hadRecords = values.values().stream().anyMatch(followed -> followed.ids != null);
+    /** Gives each value the bytes that the store has now, or else passes it to drop. */
+    private void returnToStore(Predicate<Followed> isUndone, Consumer<Followed> drop) {
         for (Followed followed : List.copyOf(values.values())) {
             byte[] stored = store.get(followed.key);
             if (stored == null || isUndone.test(followed)) {
-                remove(followed.key);
+                drop.accept(followed);
             } else {
                 followed.storedIds = 0;
                 setBytes(followed, stored);
             }
         }
-        List<Followed> changed = values.values().stream().filter(followed -> !isUnchanged(followed)).toList();
-        if (!changed.isEmpty()) {
-            // An unchanged value would keep alive the changes of the shared objects that it holds.
-            (hadRecords ? values.values() : changed).forEach(this::weaken);
-            dropUnreachable();
-        }
+    }
+
+    private List<Followed> changedValues() {
+        return values.values().stream().filter(followed -> !isUnchanged(followed)).toList();
     }
 
     private boolean isUnchanged(Followed followed) {

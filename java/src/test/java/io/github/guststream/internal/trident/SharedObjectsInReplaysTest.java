@@ -3,6 +3,7 @@
 package io.github.guststream.internal.trident;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.guststream.internal.store.MemoryStore;
@@ -15,6 +16,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs random batches on values that share objects, with failed attempts and crashes. A plain map runs each batch once. */
 class SharedObjectsInReplaysTest {
@@ -116,6 +119,37 @@ class SharedObjectsInReplaysTest {
         List<Object> stored = new ArrayList<>();
         store.entries().forEachRemaining(stored::add);
         assertTrue(stored.size() < 6 * pairs, stored.size() + " entries are stored");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "true, 1", "false, 0", "false, 1"})
+    void aHeldValueThatSharesAnObjectLosesNoChangeAndRepeatsNone(boolean commits, int sharedStep) {
+        store = new MemoryStore();
+        crash();
+        Node held = new Node();
+        held.next = new Node();
+        Node other = new Node();
+        other.next = held.next;
+        table.begin(new Batch(0, 1));
+        table.put(List.of(0), held);
+        table.put(List.of(1), other);
+        table.end();
+        store.commit();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            table.begin(new Batch(0, 2));
+            ((Node) table.get(List.of(0))).next.count += sharedStep;
+            if (commits || attempt > 0) {
+                table.end();
+                store.commit();
+            } else {
+                store.discard();
+                table.abort();
+            }
+        }
+        assertEquals(sharedStep, ((Node) table.get(List.of(1))).next.count);
+        table.begin(new Batch(0, 3));
+        held.count++;
+        StoredMapStateTest.assertMentions(assertThrows(IllegalStateException.class, table::end), "Node that a failed batch has used");
     }
 
     @Test
