@@ -54,8 +54,8 @@ func Count[T any]() Aggregator[T, int64, int64] {
 	return plainAggregator("count", keyed.Count[T](), true)
 }
 
-// Sum adds the values of the records. Integers wrap around as in Go, so choose a type that is large enough for the sum. A floating-point
-// sum depends on the order of arrival, and is refused with two replicas.
+// Sum adds the values of the records. The job halts if a sum of integers, or the sum of some of its values, does not fit their type.
+// A floating-point sum depends on the order of arrival, and is refused with two replicas.
 func Sum[T any, N Number](value func(T) N) Aggregator[T, N, N] {
 	a := plainAggregator("sum", keyed.Sum(value), value != nil)
 	a.orderSensitive = floatSum[N]()

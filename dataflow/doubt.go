@@ -5,15 +5,12 @@ package dataflow
 // This file handles the records that could be decoded, but were probably misunderstood.
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"go.uber.org/zap"
-	"golang.org/x/time/rate"
 
-	"github.com/gust-stream/gust/dataflow/internal/ambient"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // doubtError says why a value that has been decoded completely may be wrong.
@@ -22,33 +19,25 @@ type doubtError string
 func (e doubtError) Error() string { return string(e) }
 
 const (
-	errNotUTF8       doubtError = "it is not in UTF-8, and its other bytes are taken for Latin-1"
-	errHalfCharacter doubtError = "it has half of a surrogate pair, which is read as U+FFFD"
-	errNoMemberFits  doubtError = "none of its members fits a field, so all fields are zero"
+	errNotUTF8       doubtError = "it is not in UTF-8, and its other bytes would be taken for Latin-1"
+	errHalfCharacter doubtError = "it has half of a surrogate pair, which would be read as U+FFFD"
+	errNoMemberFits  doubtError = "none of its members fits a field, so all fields would be zero"
 	errEpoch         doubtError = "its event time is in January or February of 1970; the field may be missing, or have another name or unit"
 )
 
-// doubtPolicy is what a source does with a doubtful record.
-type doubtPolicy int
-
-const (
-	reportDoubtful doubtPolicy = iota
-	acceptDoubtful
-	rejectDoubtful
-)
-
-// RejectDoubtful makes a source treat a doubtful record like one that cannot be decoded: see [Rejected]. By default it passes such a record
-// on and reports a problem. A record is doubtful in these cases:
+// RejectDoubtful states the default, by which a source treats a doubtful record like one that cannot be decoded: see [Rejected]. A record is
+// doubtful in these cases:
 //   - Its JSON is not in UTF-8, or has half of a surrogate pair.
 //   - It is null, or an object of which no member fits a field of the struct.
 //   - Its [EventTime] is the Unix epoch, or what a current time in seconds gives if it is taken for milliseconds.
 func RejectDoubtful() Option {
-	return Option{"RejectDoubtful", func(_ *node, o *options) { o.doubts = rejectDoubtful }}
+	return Option{"RejectDoubtful", func(_ *node, o *options) { o.acceptsDoubtful = false }}
 }
 
-// AcceptDoubtful makes a source pass on the records that [RejectDoubtful] describes without reporting a problem.
+// AcceptDoubtful makes a source pass on the records that [RejectDoubtful] describes. A CSV source then also guesses the offset of a time
+// that occurs twice when the clocks go back, instead of halting.
 func AcceptDoubtful() Option {
-	return Option{"AcceptDoubtful", func(_ *node, o *options) { o.doubts = acceptDoubtful }}
+	return Option{"AcceptDoubtful", func(_ *node, o *options) { o.acceptsDoubtful = true }}
 }
 
 // nearEpoch reports whether a time in milliseconds is that of a missing number, or a number of seconds between the years 2001 and 2096.
@@ -59,33 +48,22 @@ func nearEpoch(millis int64) bool {
 	return millis == 0 || millis >= 1e9
 }
 
-// weigh returns nil if the record at an offset is to be passed on in spite of an error.
-func (h *sourceHead[T]) weigh(offset int64, err error) error {
-	if _, isDoubt := errors.AsType[doubtError](err); !isDoubt || h.doubts == rejectDoubtful {
+// weigh returns nil if a record is to be passed on in spite of an error, and otherwise that error with its remedy.
+func (h *sourceHead[T]) weigh(err error) error {
+	_, isDoubt := errors.AsType[doubtError](err)
+	switch {
+	case !isDoubt && !errors.Is(err, gotype.ErrAmbiguous):
 		return err
-	}
-	if h.doubts == acceptDoubtful {
+	case h.acceptsDoubtful:
 		return nil
 	}
-	h.doubted++
-	if h.now.Before(h.doubtAt) {
-		return nil
-	}
-	const advice = "give the source the option dataflow.RejectDoubtful or dataflow.AcceptDoubtful"
-	split := h.output.split.ID
-	h.doubtAt = h.now.Add(warnEvery)
-	h.task.Log().Warn("passing on a record that may have been misunderstood; "+advice,
-		zap.String("split", split), zap.Int64("offset", offset), zap.Int64("records", h.doubted), zap.Error(err))
-	if h.reportError != nil {
-		h.reportError(fmt.Errorf("the record at offset %d of split %q may have been misunderstood: %w; %s", offset, split, err, advice))
-	}
-	return nil
+	return fmt.Errorf("%w; to read such records as they are, give the source the option dataflow.AcceptDoubtful", err)
 }
 
 // doubtEmitted reports errEpoch for a record that has no bytes and no offset, such as a spout's, and so cannot be rejected.
 func (h *sourceHead[T]) doubtEmitted() {
 	isMadeUp := h.info.Kind == "slice" || h.info.Kind == "generator" || h.info.Kind == "test" // Their times often begin at 0.
-	if isMadeUp || h.doubts == acceptDoubtful || h.now.Before(h.doubtAt) {
+	if isMadeUp || h.acceptsDoubtful || h.now.Before(h.doubtAt) {
 		return
 	}
 	h.doubtAt = h.now.Add(warnEvery)
@@ -95,27 +73,4 @@ func (h *sourceHead[T]) doubtEmitted() {
 	if h.reportError != nil {
 		h.reportError(err)
 	}
-}
-
-// doubting is what a source's task keeps of doubtful records: their number, and the earliest time for the next report.
-type doubting struct {
-	doubted int64
-	doubtAt time.Time
-}
-
-// listenForLosses lets the formats report a problem of this task until it is closed, at most once in warnEvery.
-func (t *task) listenForLosses(ctx context.Context) context.Context {
-	report := ambient.From(ctx).Report
-	log := t.Log()
-	limit := &rate.Sometimes{Interval: warnEvery}
-	warn := func(err error) {
-		limit.Do(func() {
-			log.Warn("a format does not write all of a record", zap.Error(err))
-			if report != nil {
-				report(err)
-			}
-		})
-	}
-	t.stopListening = ambient.Listen(t.writes, warn)
-	return ambient.WithWarnings(ctx, warn)
 }

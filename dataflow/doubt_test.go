@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 	"unicode/utf8"
-
-	"github.com/gust-stream/gust/dataflow/internal/ambient"
 )
 
 type doubtOrder struct {
@@ -73,9 +71,9 @@ func TestARecordWithAPayloadOfItsOwnLeavesTheEnvelope(t *testing.T) {
 
 func TestASourceWeighsDoubtfulRecords(t *testing.T) {
 	for _, c := range []struct {
-		option                   Option
-		passed, rejected, report int
-	}{{Option{}, 3, 0, 1}, {AcceptDoubtful(), 3, 0, 0}, {RejectDoubtful(), 1, 2, 0}} {
+		option           Option
+		passed, rejected int
+	}{{Option{}, 1, 2}, {AcceptDoubtful(), 3, 0}, {RejectDoubtful(), 1, 2}} {
 		df := New("job")
 		source := newFakeSource("a")
 		source.add("a", 0, 1768478400, 1768478400000)
@@ -83,13 +81,10 @@ func TestASourceWeighsDoubtfulRecords(t *testing.T) {
 		passed := rigCollect(in, "passed")
 		rejected := rigCollect(Rejected(in), "rejected")
 		r := newRig(t, df)
-		var reports []error
-		r.graph = ambient.Surround(r.graph, ambient.Worker{}, func(_, _ int, err error) { reports = append(reports, err) })
-		r.must(r.restart())
 		r.step(nil)
-		rigEqual(t, []int{len(*passed), len(*rejected), len(reports)}, []int{c.passed, c.rejected, c.report})
-		if c.report > 0 {
-			rigFails(t, reports[0], "offset 0", "1970", "RejectDoubtful")
+		rigEqual(t, []int{len(*passed), len(*rejected)}, []int{c.passed, c.rejected})
+		for _, bad := range *rejected {
+			rigFails(t, errors.New(bad.Reason), "1970", "AcceptDoubtful")
 		}
 	}
 }
@@ -115,12 +110,14 @@ func TestASourceWeighsTheDoubtsWithinAnotherFormat(t *testing.T) {
 	kept := JSON[doubtOrder]()
 	own, _ := kept.(*jsonFormat[doubtOrder])
 	split := own.ForSplit()
-	for _, inner := range []func() Format[doubtOrder]{func() Format[doubtOrder] { return kept }, func() Format[doubtOrder] { return split }, JSON[doubtOrder]} {
+	for _, inner := range []func() Format[doubtOrder]{
+		func() Format[doubtOrder] { return kept }, func() Format[doubtOrder] { return split }, func() Format[doubtOrder] { return JSON[doubtOrder]() },
+	} {
 		for _, c := range []struct {
-			option           Option
-			passed           []int64
-			rejected, report int
-		}{{Option{}, []int64{8}, 0, 1}, {AcceptDoubtful(), []int64{8}, 0, 0}, {RejectDoubtful(), nil, 1, 0}} {
+			option   Option
+			passed   []int64
+			rejected int
+		}{{Option{}, nil, 1}, {AcceptDoubtful(), []int64{8}, 0}, {RejectDoubtful(), nil, 1}} {
 			df := New("job")
 			source := newFakeSource("a")
 			source.format = shopLengths{inner: inner}
@@ -129,12 +126,9 @@ func TestASourceWeighsTheDoubtsWithinAnotherFormat(t *testing.T) {
 			passed := rigCollect(in, "passed")
 			rejected := rigCollect(Rejected(in), "rejected")
 			r := newRig(t, df)
-			reports := 0
-			r.graph = ambient.Surround(r.graph, ambient.Worker{}, func(_, _ int, _ error) { reports++ })
-			r.must(r.restart())
 			r.step(nil)
 			rigEqual(t, *passed, c.passed)
-			rigEqual(t, []int{len(*rejected), reports}, []int{c.rejected, c.report})
+			rigEqual(t, len(*rejected), c.rejected)
 		}
 	}
 }

@@ -51,9 +51,9 @@ func (w *waivers) remove(text string) {
 }
 
 // decodeAgain is weigh for the error of a format that may call JSON.
-func (h *sourceHead[T]) decodeAgain(format Format[T], data []byte, value *T, offset int64, first error) error {
-	if h.doubts == rejectDoubtful {
-		return first
+func (h *sourceHead[T]) decodeAgain(format Format[T], data []byte, value *T, first error) error {
+	if !h.acceptsDoubtful {
+		return h.weigh(first)
 	}
 	var waived []*waivableError
 	defer func() {
@@ -64,7 +64,7 @@ func (h *sourceHead[T]) decodeAgain(format Format[T], data []byte, value *T, off
 	for err := first; err != nil; {
 		e, isWaivable := errors.AsType[*waivableError](err)
 		if !isWaivable {
-			return err
+			return h.weigh(err)
 		}
 		if !slices.ContainsFunc(waived, func(earlier *waivableError) bool { return earlier.text == e.text }) {
 			e.waivers.add(e.text)
@@ -78,7 +78,7 @@ func (h *sourceHead[T]) decodeAgain(format Format[T], data []byte, value *T, off
 		*value = zero
 		err = format.Decode(data, value)
 	}
-	return h.weigh(offset, first)
+	return nil
 }
 
 // withRepaired returns a record in which a text is UTF-8, or nil if that changes nothing.

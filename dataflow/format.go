@@ -29,15 +29,23 @@ var ErrUnavailable = errors.New("temporarily unavailable")
 // [time.Duration] from a string such as "1.5s". It also writes and reads the unexported fields of a [Result]'s key.
 // If no member fits a struct, it reads the payload of Kafka Connect's envelope. [RejectDoubtful] describes other unusual records.
 // Writing a string that is not UTF-8 is an error, except in a [Failure] or a [BadRecord], where it is repaired.
-func JSON[T any]() Format[T] {
+func JSON[T any](options ...JSONOption) Format[T] {
 	t := gotype.For[T]()
 	f := &jsonFormat[T]{form: jsonform.Of(t), members: jsonform.Members(t), waivers: new(waivers)}
+	f.form.Partial = slices.Contains(options, Partial())
 	f.hasPayload = len(f.members) > 1 && slices.ContainsFunc(f.members, isPayload)
 	if f.form.ReadsDirectly() {
 		f.object = jsonObjectOf(t.Go)
 	}
 	return f
 }
+
+// JSONOption configures the format [JSON].
+type JSONOption struct{ isPartial bool }
+
+// Partial lets [JSON] write a struct within an interface by the method MarshalJSON or MarshalText of an embedded field, such as a [time.Time],
+// although that leaves out its other fields. By default, such a value is an error.
+func Partial() JSONOption { return JSONOption{isPartial: true} }
 
 // Bytes returns the format in which a record is its bytes.
 func Bytes() Format[[]byte] { return bytesFormat{} }

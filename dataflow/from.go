@@ -15,15 +15,15 @@ import (
 
 // sourceSpec is what the tasks of one source share.
 type sourceSpec[T any] struct {
-	source       Source[T]
-	info         SourceInfo
-	out          Stream[T]
-	timeOf       func(T) time.Time
-	rules        eventtime.Rules
-	idleAfter    time.Duration
-	clockLag     time.Duration
-	lateByWindow bool
-	doubts       doubtPolicy
+	source          Source[T]
+	info            SourceInfo
+	out             Stream[T]
+	timeOf          func(T) time.Time
+	rules           eventtime.Rules
+	idleAfter       time.Duration
+	clockLag        time.Duration
+	lateByWindow    bool
+	acceptsDoubtful bool
 }
 
 // From adds a source to the dataflow, and returns its records. The name identifies the source's positions across builds of the job.
@@ -39,7 +39,7 @@ func From[T any](df *Dataflow, name string, source Source[T], options ...Option)
 	n.setTasks(cmp.Or(o.tasks, info.Tasks, 4))
 	n.stage.stateType, n.blocking, n.timed = "source/1 with positions of "+info.Kind, info.Blocking, o.bounded || info.Marks
 	spec.setEventTime(n, o)
-	spec.doubts = o.doubts
+	spec.acceptsDoubtful = o.acceptsDoubtful
 	n.refuseReplicas(info.Nondeterministic)
 	n.localOnly, n.connector = info.LocalOnly, source
 	if info.AtLeastOnce {

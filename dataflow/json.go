@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -141,5 +142,9 @@ func rewriteDuration(data []byte, err error) []byte {
 }
 
 func (f *jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {
-	return f.form.Append(dst, reflect.ValueOf(value).Elem())
+	dst, err := f.form.Append(dst, reflect.ValueOf(value).Elem())
+	if _, isLoss := errors.AsType[jsonform.LossError](err); isLoss {
+		err = fmt.Errorf("%w; to leave them out, give dataflow.JSON the option dataflow.Partial", err)
+	}
+	return dst, err
 }

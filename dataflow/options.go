@@ -25,7 +25,7 @@ type options struct {
 	bound, idleAfter, jump time.Duration
 	lateByWindow           bool
 	clockLag               time.Duration
-	doubts                 doubtPolicy
+	acceptsDoubtful        bool
 }
 
 // Unordered is the bound of a source whose records may come in any order. Its event time advances only by [Output.Mark], and when its

@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // Output takes the records of one split. It is valid only during a call to [SplitReader.Read]. Whatever a record points to must not be
@@ -61,17 +63,17 @@ func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.T
 	if own, isJSON := format.(*jsonFormat[T]); isJSON {
 		err = own.decode(data, &o.values[last])
 		if err != nil {
-			err = o.source.weigh(offset, err)
+			err = o.source.weigh(err)
 		}
 	} else if err = format.Decode(data, &o.values[last]); err != nil {
-		err = o.source.decodeAgain(format, data, &o.values[last], offset, err)
+		err = o.source.decodeAgain(format, data, &o.values[last], err)
 	}
 	if err == nil && o.source.timeOf != nil {
 		o.source.stamping = true
 		if t = o.source.timeOf(o.values[last]); t.IsZero() {
 			err = errNoEventTime
 		} else if nearEpoch(t.UnixMilli()) {
-			err = o.source.weigh(offset, errEpoch)
+			err = o.source.weigh(errEpoch)
 		}
 		if err == nil {
 			o.stamped++
@@ -93,9 +95,13 @@ func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.T
 // job with an error that names the split and the offset. It keeps no reference to data.
 func (o *Output[T]) Reject(data []byte, offset int64, reason error) {
 	o.taken++
-	if o.err == nil && errors.Is(reason, ErrUnavailable) {
+	switch {
+	case o.err != nil:
+	case errors.Is(reason, ErrUnavailable):
 		o.err = o.source.wrap(fmt.Sprintf("decode the offset %d of split %q", offset, o.split.ID), reason)
-	} else if o.err == nil {
+	case errors.Is(reason, gotype.ErrAmbiguous): // Such records are valid, so to set them aside would lose them.
+		o.err = Halt(o.source.wrap(fmt.Sprintf("read split %q", o.split.ID), reason))
+	default:
 		o.err = o.source.reject(BadRecord{Split: o.split.ID, Offset: offset, Data: bytes.Clone(data), Reason: reason.Error()}, reason)
 	}
 }

@@ -32,7 +32,6 @@ type sourceHead[T any] struct {
 	sourceState
 	discovery
 	lateness
-	doubting
 	task  *task
 	timed bool
 	// aligned says that the splits wait for those of other tasks, because their records lead to a keyed operator.
@@ -48,6 +47,8 @@ type sourceHead[T any] struct {
 	stamps         []time.Time
 	// warnedOfZero says that the task has logged a record whose event time is the zero time.
 	warnedOfZero bool
+	// doubtAt is the earliest time for the next report of doubtEmitted.
+	doubtAt time.Time
 
 	// splits has all splits that the task has ever had, and live those that have not ended. turn is the index of the next one to read.
 	splits map[string]*splitState[T]

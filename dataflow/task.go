@@ -80,9 +80,6 @@ type task struct {
 	stragglers []func(t int64, finished progress.Ranges) []int64
 	// interrupted returns an error once the task is about to be closed, so that a long step ends early.
 	interrupted func() error
-	// writes is the type of a sink's records, or nil. stopListening is nil until Open has called listenForLosses.
-	writes        reflect.Type
-	stopListening func()
 }
 
 // receivers returns the number of tasks at the other end of an edge.
@@ -136,6 +133,9 @@ func panicError(operator string, record, recovered any) error {
 	} else if record != nil {
 		where = " on the record " + abbreviate(fmt.Sprintf("%+v", record))
 	}
+	if overflow, ok := recovered.(keyed.OverflowError); ok {
+		return Halt(fmt.Errorf("operator %q: the sum%s overflows: %w; let the function of dataflow.Sum return a larger type", operator, where, overflow))
+	}
 	cause, ok := recovered.(error)
 	if !ok {
 		cause = fmt.Errorf("%v", recovered)
@@ -173,7 +173,6 @@ func guard(operator string, err *error) {
 func (t *task) Open(ctx context.Context) (err error) {
 	defer guard(t.name, &err)
 	t.interrupted = ctx.Err
-	ctx = t.listenForLosses(ctx)
 	for _, h := range t.helpers {
 		if err := h.open(ctx); err != nil {
 			return err
@@ -277,9 +276,6 @@ func (t *task) Describe(into *graph.Report) {
 
 func (t *task) Close() (err error) {
 	defer guard(t.name, &err)
-	if t.stopListening != nil {
-		defer t.stopListening()
-	}
 	for _, h := range t.helpers {
 		h.close()
 	}

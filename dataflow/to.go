@@ -20,7 +20,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 
 	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/codec"
@@ -74,7 +73,6 @@ func To[T any](s Stream[T], name string, sink Sink[T], options ...Option) {
 	}
 	n.stage.rescale = rescaleSink
 	n.stage.newHead = func(t *task) head {
-		t.writes = reflect.TypeFor[T]()
 		return &sinkHead[T]{task: t, sink: sink, transactional: info.Transactional, calendars: n.calendars}
 	}
 }

@@ -58,7 +58,7 @@ func FromKafka(brokers, from, to, format string) *dataflow.Dataflow {
 	}
 	df, cluster := dataflow.New("ysb"), kafka.Brokers(brokers)
 	events := dataflow.From(df, "events", kafka.Source(cluster, from, decoder, kafka.Bounded()),
-		dataflow.EventTime(func(e event) time.Time { return time.UnixMilli(e.Time) }, 0))
+		dataflow.EventTime(func(e event) time.Time { return time.UnixMilli(e.Time) }, 0), dataflow.AcceptDoubtful()) // The times begin at 0.
 	views := dataflow.Filter(events, func(e event) bool { return e.Type == "view" })
 	campaigns := dataflow.Lookup(views, dataflow.TableOf(ads.New(ads.MaxCampaigns).Campaigns),
 		func(e event) string { return e.Ad },

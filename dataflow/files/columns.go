@@ -206,7 +206,7 @@ func (o csvOptions) parseTime(cell []byte, field reflect.Value) error {
 }
 
 // checkZone refuses a time for which package time has guessed: it takes an unknown abbreviation for UTC, and shifts a time of day that
-// the location skips when its clocks go forward. A time that occurs twice is in all correct data of that night, so it is only errAmbiguous.
+// the location skips when its clocks go forward. A time that occurs twice is in all correct data of that night, so it is only ambiguous.
 func (o csvOptions) checkZone(t time.Time, layout, value string) error {
 	switch {
 	case t.Location() == time.UTC, strings.Contains(layout, "Z07"), strings.Contains(layout, "-07"):
@@ -220,14 +220,11 @@ func (o csvOptions) checkZone(t time.Time, layout, value string) error {
 			return fmt.Errorf("%.50q does not exist in %v, whose clocks skip it", value, o.location)
 		}
 		if occursTwice(t, offset) {
-			return fmt.Errorf("%.50q occurs twice in %v, and is read as %s, so %w; write times with their offsets", value, o.location, t.Format("MST"), errAmbiguous)
+			return fmt.Errorf("%.50q occurs twice in %v, so %w; write times with their offsets", value, o.location, gotype.ErrAmbiguous)
 		}
 	}
 	return nil
 }
-
-// errAmbiguous says that a parser has set its field, but had to guess.
-var errAmbiguous = errors.New("it and others like it may be wrong")
 
 // occursTwice reports whether the clocks show a time again after they have gone back.
 func occursTwice(t time.Time, offset int) bool {

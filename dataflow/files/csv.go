@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
 // headerLines is the number of lines, apart from blank ones, in which the header is looked for.
@@ -27,7 +28,6 @@ type csvFormat[T any] struct {
 	header  []byte
 	columns []*column
 	fields  [][]byte
-	doubt   error
 }
 
 // readHeader consumes the lines up to the header. If separator is 0, it tries the usual ones.
@@ -58,7 +58,7 @@ func readHeader[T any](s *scanner, columns []*column, separator byte) (layout[T]
 			s.consume(best.size, best.lines)
 			s.separator = best.separator
 			f := &csvFormat[T]{separator: best.separator, header: bytes.Clone(best.text), columns: best.columns}
-			return layout[T]{format: f, skip: f.skip, titles: tried, doubt: &f.doubt}, nil
+			return layout[T]{format: f, skip: f.skip, titles: tried, isOtherHeader: f.isReorderedHeader}, nil
 		}
 		if trimLine(rest[:lineSize]) != nil {
 			if tried++; closest.text == nil || best.found > closest.found {
@@ -145,10 +145,6 @@ func (f *csvFormat[T]) decode(data []byte, into reflect.Value) (err error) {
 	if f.fields, err = splitFields(f.fields[:0], data, f.separator); err != nil {
 		return err
 	}
-	if len(data) == len(f.header) && f.doubt == nil && !bytes.Equal(data, f.header) && f.isReorderedHeader() {
-		f.doubt = errors.New("it has the header's names in another order, but the lines below it are still read by the first header; " +
-			"keep files with different headers apart")
-	}
 	fields := f.fields
 	for len(fields) > len(f.columns) && len(fields[len(fields)-1]) == 0 {
 		fields = fields[:len(fields)-1]
@@ -156,23 +152,28 @@ func (f *csvFormat[T]) decode(data []byte, into reflect.Value) (err error) {
 	if len(fields) != len(f.columns) {
 		return fmt.Errorf("it has %d values, but the header has %d columns", len(fields), len(f.columns))
 	}
+	var ambiguity error
 	for i, c := range f.columns {
 		if c == nil || c.optional && len(fields[i]) == 0 {
 			continue
 		}
 		switch err := c.parse(fields[i], c.field.Fill(into)); {
 		case err == nil:
-		case !errors.Is(err, errAmbiguous):
+		case !errors.Is(err, gotype.ErrAmbiguous):
 			return fmt.Errorf("column %q: %w", c.name, err)
-		case f.doubt == nil:
-			f.doubt = fmt.Errorf("column %q: %w", c.name, err)
+		case ambiguity == nil:
+			ambiguity = fmt.Errorf("column %q: %w", c.name, err)
 		}
 	}
-	return nil
+	return ambiguity
 }
 
-// isReorderedHeader reports whether the current values are the names of the header.
-func (f *csvFormat[T]) isReorderedHeader() bool {
+// isReorderedHeader reports whether a record has the names of the header in another order.
+func (f *csvFormat[T]) isReorderedHeader(record []byte) bool {
+	if len(record) != len(f.header) || bytes.Equal(record, f.header) {
+		return false
+	}
+	f.fields, _ = splitFields(f.fields[:0], record, f.separator) // Decode reports the error.
 	if len(f.fields) < 2 || !bytes.Contains(f.header, f.fields[0]) {
 		return false
 	}

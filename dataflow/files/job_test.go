@@ -111,7 +111,7 @@ func TestEditingAFinishedFileHaltsTheNextRun(t *testing.T) {
 
 func TestARecordWithoutItsTimeIsRejected(t *testing.T) {
 	const good = `{"time": "2026-01-01T12:00:00Z"}`
-	lines := []string{`{"timestamp": "2026-01-01T12:00:00Z"}`, good, `{"time": null}`, good, `{}`}
+	lines := []string{`{"time": null, "timestamp": "2026-01-01T12:00:00Z"}`, good, `{"time": null}`, good, `{}`}
 	path := save(t, filepath.Join(t.TempDir(), "in"), strings.Join(lines, "\n"))
 	df := jobtest.New("times")
 	in := dataflow.From(df, "in", JSONLines[stamped](path), dataflow.EventTime(func(s stamped) time.Time { return s.Time }, 0))

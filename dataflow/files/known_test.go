@@ -145,20 +145,6 @@ func TestARenameBeyondTheWorkerIsReported(t *testing.T) {
 	}
 }
 
-func TestARepeatedHourCausesAWarning(t *testing.T) {
-	berlin, err := time.LoadLocation("Europe/Berlin")
-	testbed.Must(t, err)
-	for cell, want := range map[string]int{"01:59:59": 0, "02:00:00": 1, "02:59:59": 1, "03:00:00": 0, "02:30:00+01:00": 0} {
-		df, path := jobtest.New("copy"), save(t, t.TempDir()+"/in", "time\n"+strings.Repeat("2026-10-25 "+cell+"\n", 2))
-		out := jobtest.Collect(dataflow.From(df, "in", CSV[stamped](path, TimeLayout("", berlin))), "out")
-		core, logs := observer.New(zap.WarnLevel)
-		testbed.Must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
-		if logs.Len() != want || len(out.Values()) != 2 || out.Values()[0].Time.IsZero() {
-			t.Errorf("%s gave %v and %v", cell, out.Values(), logs.All())
-		}
-	}
-}
-
 func TestALogThatIsCompressedOneRotationLater(t *testing.T) {
 	dir := t.TempDir()
 	state := new(engine.Memory)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow"
 )
 
 const (
@@ -61,9 +63,7 @@ func (f *fileReader[T]) start(out output[T]) error {
 	}
 	path, verified, err := s.locate(f.version, f.saved)
 	if errors.Is(err, errReplaced) && s.watch == 0 { // No later listing would find the file that is there now.
-		f.warnOfReplacement(err)
-		path = f.path
-		err = nil
+		path, err = f.path, f.checkReplacement()
 	}
 	if gone := errors.Is(err, errReplaced) || errors.Is(err, fs.ErrNotExist); gone && !begun && f.exact {
 		return f.abandon(out, err)
@@ -86,7 +86,9 @@ func (f *fileReader[T]) start(out output[T]) error {
 // abandon ends the split of a file that has disappeared before it was begun, unless it was removed with unread records.
 func (f *fileReader[T]) abandon(out output[T], cause error) error {
 	if errors.Is(cause, errReplaced) {
-		f.warnOfReplacement(cause)
+		if err := f.checkReplacement(); err != nil {
+			return err
+		}
 	} else if f.hasUnreadRecords() {
 		return cause
 	}
@@ -97,10 +99,17 @@ func (f *fileReader[T]) hasUnreadRecords() bool {
 	return f.head != 0 && !f.reader.source.wasRead(f.version)
 }
 
-func (f *fileReader[T]) warnOfReplacement(cause error) {
-	if f.hasUnreadRecords() {
-		f.reader.warn(fmt.Errorf("the file %s: %w, so its earlier records are lost", f.path, cause))
+// checkReplacement returns nil if the job may go on without the file that was listed.
+func (f *fileReader[T]) checkReplacement() error {
+	switch {
+	case !f.hasUnreadRecords():
+	case f.reader.source.skipsReplaced:
+		f.reader.warn(fmt.Errorf("the file %s was replaced before it was read, so its records are lost", f.path))
+	default:
+		return dataflow.Halt(errors.New("the file was replaced before it was read; put it back, or give the source the option files.SkipReplaced " +
+			"to continue without its records"))
 	}
+	return nil
 }
 
 func (f *fileReader[T]) open(path string) (err error) {
@@ -171,7 +180,6 @@ func (f *fileReader[T]) claim(out output[T], path string) (proceed bool, err err
 	if grown {
 		return true, f.checkSeam()
 	}
-	f.warnOfRewrite(earlier)
 	f.reader.task.Log.Debug("skipping a file that has been read", zap.String("file", f.path), zap.String("earlier", earlier.path))
 	return false, f.end(out)
 }

@@ -204,15 +204,13 @@ func (f *fileReader[T]) readRecords(out output[T]) error {
 			out.Reject(r.data, r.line, fmt.Errorf("line %d: %w", r.line, r.problem))
 		case len(r.data) == 0, f.layout.skip != nil && f.layout.skip(r.data):
 			continue
+		case f.layout.isOtherHeader != nil && f.layout.isOtherHeader(r.data):
+			return dataflow.Halt(fmt.Errorf("line %d has the header's names in another order; move it and the lines below it into a file of their own", r.line))
 		case !utf8.Valid(r.data):
 			out.Reject(r.data, r.line, fmt.Errorf("line %d is not in UTF-8; name the file's encoding with files.Encoding", r.line))
 		default:
 			f.numbered.Format, f.numbered.line = f.layout.format, r.line
 			out.Decode(&f.numbered, r.data, r.line, time.Time{})
-			if doubt := f.layout.doubt; doubt != nil && *doubt != nil {
-				f.reader.warn(fmt.Errorf("%s, line %d: %w", f.path, r.line, *doubt))
-				f.layout.doubt = nil
-			}
 		}
 		room--
 	}

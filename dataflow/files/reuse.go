@@ -56,14 +56,6 @@ func (f *fileReader[T]) warnOfSeam(read place) {
 		"a longer interval", read.Lines+1, f.path))
 }
 
-// warnOfRewrite concerns a file that is skipped because it has exactly the text of an earlier one.
-func (f *fileReader[T]) warnOfRewrite(earlier knownFile[T]) {
-	if earlier.path == f.path && earlier.at.Size == f.saved.Size && earlier.at.Modified != f.saved.Modified && f.head != 0 {
-		f.reader.warn(fmt.Errorf("the file %s has a new time of modification, but the same contents as when it was read, so it is skipped; "+
-			"if its records are new, put them into a file with another name", f.path))
-	}
-}
-
 // warnOfCopy concerns a file v that is read from its start. It may be the copy of a log that a rotation has not truncated yet.
 func (f *fileReader[T]) warnOfCopy(v version) {
 	s := f.reader.source

@@ -99,10 +99,10 @@ func TestLogsWithOneCommentAreToldApart(t *testing.T) {
 	})
 }
 
-func TestAFileThatIsWrittenAgainIsSkippedWithAWarning(t *testing.T) {
+func TestAFileThatIsWrittenAgainStaysRead(t *testing.T) {
 	inEachLayout(t, textLines, func(r *rewriting[string]) {
 		r.expect("status", "up\n", "[up]", "")
-		r.expect("status", "up\n", "[]", "the same contents as when it was read")
+		r.expect("status", "up\n", "[]", "")
 		r.expect("other", "up\n", "[up]", "")
 	})
 }
@@ -133,7 +133,6 @@ func TestDoubtsAboutTheRowsOfACSVFile(t *testing.T) {
 		r.expect("day.csv", "a,b\n", "[]", "")
 		r.expect("day-1.csv", "a,b\n8,9\n", "[{8 9}]", "")
 		r.expect("joined", "a,b\na,a\na,b\n4,5\n", "[{a a} {4 5}]", "")
-		r.expect("mixed", "a,b\nb,a\n7,6\n", "[{b a} {7 6}]", "line 2: it has the header's names in another order")
 	})
 }
 

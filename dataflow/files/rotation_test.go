@@ -293,7 +293,7 @@ func TestABackFillFromManyFilesFiresWindowsEarly(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		return time.Unix(s, 0)
+		return time.Unix(s, 0).AddDate(56, 0, 0)
 	}, 0))
 	counts := dataflow.Aggregate(dataflow.KeyBy(seconds, func(int64) bool { return true }), "count", dataflow.Tumbling(time.Hour), dataflow.Count[int64]())
 	dataflow.Discard(dataflow.Map(counts, func(dataflow.Result[bool, int64]) bool { return fired.Swap(true) }))

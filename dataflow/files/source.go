@@ -71,8 +71,8 @@ type layout[T any] struct {
 	skip func(record []byte) bool
 	// titles is the number of lines above the header.
 	titles int
-	// doubt, if not nil, points to the first thing that the format has had to guess, or to nil.
-	doubt *error
+	// isOtherHeader, if not nil, recognizes the first line of an appended file whose records the format would misread.
+	isOtherHeader func(record []byte) bool
 }
 
 type source[T any] struct {
@@ -140,9 +140,10 @@ type SourceOption struct{ apply func(*sourceOptions) error }
 type sourceOptions struct {
 	csvOptions
 
-	watch     time.Duration
-	maxRecord int
-	encoding  encoding.Encoding
+	watch         time.Duration
+	maxRecord     int
+	encoding      encoding.Encoding
+	skipsReplaced bool
 }
 
 type csvOptions struct {
@@ -159,6 +160,15 @@ func Watch(interval time.Duration) SourceOption {
 		if o.watch = interval; interval <= 0 {
 			return fmt.Errorf("the interval given to Watch is %v, but must be positive", interval)
 		}
+		return nil
+	}}
+}
+
+// SkipReplaced continues if a file is replaced by another before its records were read, and reports that they are lost. By default the job
+// halts, so that the file can be put back.
+func SkipReplaced() SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		o.skipsReplaced = true
 		return nil
 	}}
 }

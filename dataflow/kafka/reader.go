@@ -130,9 +130,6 @@ func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitR
 		})
 	}
 	s.format, s.schemas = r.source.formatFor(p.Topic, &s.current)
-	if f, ok := s.schemas.(interface{ ReportTo(report func(error)) }); ok {
-		f.ReportTo(func(err error) { r.report(fmt.Errorf("before the offset %d of %v: %w", s.current.Offset, p, err)) })
-	}
 	if stored == nil {
 		if s.position, err = r.firstPosition(p, split.Added); err != nil {
 			return nil, err

@@ -4,18 +4,16 @@
 
 package postgres
 
-// This file tests a JSON column that loses fields within an interface. All open tasks of a process may hear of that, so the test is not parallel.
+// This file tests a JSON column that would lose fields within an interface.
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
-	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
-
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
-	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // datedVisit has the method MarshalJSON of its time, which leaves the page out.
@@ -34,15 +32,13 @@ func (b *boxedVisit) UnmarshalBinary([]byte) error {
 	return nil
 }
 
-func TestAJobWarnsOfLostFieldsAndGoesOn(t *testing.T) {
+func TestAJobStopsBeforeItLosesFields(t *testing.T) {
 	d := start(t, "CREATE TABLE visits (details jsonb)")
-	core, logs := observer.New(zap.WarnLevel)
 	df := jobtest.New("visits")
 	visits := dataflow.From(df, "in", dataflow.Slice([]boxedVisit{{[]any{datedVisit{Page: "home"}}}}))
 	dataflow.To(visits, "out", Insert[boxedVisit](d.address, "visits"))
-	testbed.Must(t, df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}))
-	d.expect("SELECT count(*) FROM visits", "1")
-	if logs.FilterMessageSnippet("does not write all of a record").Len() == 0 {
-		t.Errorf("the run warned: %v", logs.All())
+	if err := df.Run(t.Context(), dataflow.RunOptions{}); !strings.Contains(fmt.Sprint(err), "give that field a name") {
+		t.Errorf("the run gives %v", err)
 	}
+	d.expect("SELECT count(*) FROM visits", "0")
 }

@@ -2,14 +2,13 @@
 
 package parquet
 
-// Tests of the jobs whose JSON loses fields within an interface. They are not parallel, because all open tasks of a process may hear of a loss.
+// Tests of the jobs whose JSON would lose fields within an interface.
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
-
-	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/files"
@@ -34,7 +33,7 @@ func (b *boxedVisit) UnmarshalBinary([]byte) error {
 	return nil
 }
 
-func TestEveryWriterOfJSONWarnsOfLostFieldsAndGoesOn(t *testing.T) {
+func TestEveryWriterOfJSONStopsBeforeItLosesFields(t *testing.T) {
 	type stream = dataflow.Stream[boxedVisit]
 	encode := func(b boxedVisit) ([]byte, error) { return dataflow.JSON[boxedVisit]().Append(nil, &b) }
 	own := dataflow.Func(func(b boxedVisit) error {
@@ -47,17 +46,10 @@ func TestEveryWriterOfJSONWarnsOfLostFieldsAndGoesOn(t *testing.T) {
 		"own sink":   func(s stream) { dataflow.To(s, "out", own) },
 		"a function": func(s stream) { dataflow.Discard(dataflow.TryMap(s, encode)) },
 	} {
-		core, logs := observer.New(zap.WarnLevel)
 		df := jobtest.New("visits")
 		write(dataflow.From(df, "in", dataflow.Slice([]boxedVisit{{datedVisit{Page: "home"}}, {datedVisit{Page: "cart"}}})))
-		if err := df.Run(t.Context(), dataflow.RunOptions{Log: zap.New(core)}); err != nil {
+		if err := df.Run(t.Context(), dataflow.RunOptions{}); !strings.Contains(fmt.Sprint(err), "give that field a name") {
 			t.Errorf("%s: %v", name, err)
 		}
-		if logs.FilterMessageSnippet("does not write all of a record").Len() == 0 {
-			t.Errorf("%s warned: %v", name, logs.All())
-		}
-	}
-	if _, err := encode(boxedVisit{datedVisit{}}); err == nil {
-		t.Error("a task that has been closed still takes losses")
 	}
 }

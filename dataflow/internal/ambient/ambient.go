@@ -38,19 +38,6 @@ func From(ctx context.Context) Worker {
 	return w
 }
 
-type warnKey struct{}
-
-// WithWarnings returns a context for opening a sink, whose format reports through warn what it cannot write.
-func WithWarnings(ctx context.Context, warn func(error)) context.Context {
-	return context.WithValue(ctx, warnKey{}, warn)
-}
-
-// Warnings returns the function of WithWarnings, or nil. It may be called for each record, and from several goroutines.
-func Warnings(ctx context.Context) func(error) {
-	warn, _ := ctx.Value(warnKey{}).(func(error))
-	return warn
-}
-
 // Surround returns a copy of g whose sources and sinks are opened with w in their context. report, if not nil, provides w.Report.
 func Surround(g *graph.Graph, w Worker, report func(stage, task int, err error)) *graph.Graph {
 	surrounded := *g

@@ -152,6 +152,9 @@ func FromTwosComplement(data []byte) *big.Int {
 // ErrNotUTF8 is wrapped by the error of [CheckText].
 var ErrNotUTF8 = errors.New("is not UTF-8; repair it with strings.ToValidUTF8, or make it a []byte")
 
+// ErrAmbiguous is wrapped by the error of a format that has filled the whole value, but has had to choose one of two meanings.
+var ErrAmbiguous = errors.New("it is ambiguous")
+
 // CheckText returns an error unless a string is UTF-8, which readers require of a text.
 func CheckText(text string) error {
 	if !utf8.ValidString(text) {

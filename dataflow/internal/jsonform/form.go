@@ -16,7 +16,6 @@ import (
 
 	lenient "github.com/segmentio/encoding/json"
 
-	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
@@ -24,6 +23,8 @@ import (
 type Form struct {
 	// WriteErr and ReadErr say why values of the type cannot be written or read exactly. Report them when the job is built.
 	WriteErr, ReadErr error
+	// Partial allows to write a value that would otherwise cause a LossError. Set it before the first use.
+	Partial bool
 
 	of *gotype.Type
 	// written and read are nil if package encoding/json sees all of the type.
@@ -87,20 +88,20 @@ func hasTrace(data []byte) bool {
 }
 
 // joiningFor returns the mirror that a value needs for the lenders in its interfaces, or nil. Their types could not be refused when the job
-// was built, so a job goes on with a warning of what is lost.
+// was built, so the first value that would lose a field is.
 func (f *Form) joiningFor(v reflect.Value) (*mirror, error) {
 	if f.lenders == nil {
 		return nil, nil
 	}
 	joining, loss := f.lenders.find(f.of, v)
-	if loss == nil {
-		return joining, nil
+	if loss != nil && !f.Partial {
+		return nil, LossError{loss}
 	}
-	return joining, ambient.ReportLoss(f.of.Go, lossError{loss})
+	return joining, nil
 }
 
-// lossError says which fields a value in an interface loses.
-type lossError struct{ error }
+// LossError says which fields a value in an interface would lose.
+type LossError struct{ error }
 
 func marshal(m *mirror, v reflect.Value) ([]byte, error) {
 	shown := v.Addr()
@@ -122,7 +123,7 @@ func marshal(m *mirror, v reflect.Value) ([]byte, error) {
 func (f *Form) Append(dst []byte, v reflect.Value) ([]byte, error) {
 	data, err := f.Marshal(v)
 	_, isUnsupported := errors.AsType[*json.UnsupportedValueError](err)
-	_, isLoss := errors.AsType[lossError](err)
+	_, isLoss := errors.AsType[LossError](err)
 	switch {
 	case err == nil:
 		return append(dst, data...), nil

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 )
 
@@ -108,16 +107,12 @@ func TestFieldsThatAnInterfaceLosesAreReported(t *testing.T) {
 		`{"Next":null,"Value":{"host":"till"}}`:            chain{Value: parcel{origin, 1}},
 		`{"host":"till"}`:                                  endless,
 	} {
-		var warned error
-		format := dataflow.JSON[any]()
-		if got, err := format.Append(nil, &value); !strings.Contains(fmt.Sprint(err), "give that field a name") {
-			t.Errorf("outside a job, %T gives %s and %v", value, got, err)
+		got, err := dataflow.JSON[any]().Append(nil, &value)
+		if text := fmt.Sprint(err); !strings.Contains(text, "give that field a name") || !strings.Contains(text, "dataflow.Partial") {
+			t.Errorf("%T gives %s and %v", value, got, err)
 		}
-		stop := ambient.Listen(nil, func(err error) { warned = err })
-		got, err := format.Append(nil, &value)
-		stop()
-		if err != nil || string(got) != want || !strings.Contains(fmt.Sprint(warned), "give that field a name") {
-			t.Errorf("in a sink, %T gives %s, %v and the warning %v", value, got, err, warned)
+		if got, err := dataflow.JSON[any](dataflow.Partial()).Append(nil, &value); err != nil || string(got) != want {
+			t.Errorf("with Partial, %T gives %s and %v", value, got, err)
 		}
 	}
 }

@@ -7,6 +7,7 @@ package keyed
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"math"
 	"math/bits"
 	"slices"
@@ -62,6 +63,40 @@ func sum[N Number](accs []N, at []slot, values []N, _ []int64) {
 	}
 }
 
+// checkedSum is sum for integers. It panics with an OverflowError instead of wrapping around.
+func checkedSum[N Number](accs []N, at []slot, values []N, _ []int64) {
+	for i, s := range at {
+		acc, value := &accs[s&^freshSlot], values[i]
+		next := *acc + value
+		if (next < *acc) != (value < 0) {
+			panic(OverflowError{row: i, sum: *acc, value: value})
+		}
+		*acc = next
+	}
+}
+
+// OverflowError is the cause of the panic with which a sum leaves the range of its type.
+type OverflowError struct {
+	// row is the index of value among those of the step.
+	row        int
+	sum, value any
+}
+
+func (e OverflowError) Error() string {
+	return fmt.Sprintf("%v + %v does not fit the type %[2]T", e.sum, e.value)
+}
+
+// annotateOverflow adds its key to an OverflowError of a step whose first row is keys[*from]. It must itself be the deferred function.
+func annotateOverflow[K any](keys []K, from *int) {
+	switch cause := recover().(type) {
+	case nil:
+	case OverflowError:
+		panic(recordPanic{Key{keys[*from+cause.row]}, cause})
+	default:
+		panic(cause)
+	}
+}
+
 func same[A any](acc A) A { return acc }
 
 // Count counts records.
@@ -75,7 +110,10 @@ func Count[T any]() Fold[T, int64] {
 
 // Sum adds values.
 func Sum[T any, N Number](value func(T) N) Fold[T, N] {
-	return Fold[T, N]{lift: lifting(value), merge: sum[N]}
+	if IsFloat[N]() {
+		return Fold[T, N]{lift: lifting(value), merge: sum[N]}
+	}
+	return Fold[T, N]{lift: lifting(value), merge: checkedSum[N]}
 }
 
 // Min keeps the least value.

@@ -78,6 +78,7 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 	defer rescue(o.stage.blame, &err)
 	i := 0
 	defer annotate(rows.values, &i)
+	defer annotateOverflow(rows.keys, &i)
 	o.received += int64(len(rows.keys))
 	for ; i < len(rows.keys); i++ {
 		if i%prefetchRows == 0 {

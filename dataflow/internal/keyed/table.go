@@ -210,6 +210,7 @@ type slots [prefetchRows]slot
 
 // absorb folds the rows of c from from up to to into the accumulators of their keys.
 func absorb[K comparable, V, A any](t *table[K, A], c *columns[K, V], from, to int, fold step[V, A], at *slots) {
+	defer annotateOverflow(c.keys, &from)
 	for from < to {
 		wanted := min(to-from, len(at))
 		t.prefetch(c.orders[from : from+wanted])

@@ -44,7 +44,7 @@ func BenchmarkRecords(b *testing.B) {
 func measure[T any](b *testing.B, value T) {
 	b.Helper()
 	old := avro.MustSchemaFor[T]()
-	e, err := newEncoder(gotype.For[T](), "", nil, newWriters(nil, nil))
+	e, err := newEncoder(gotype.For[T](), "", nil, newWriters(nil, true))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func TestConformanceOfWriting(t *testing.T) {
 		Carry: func(t *testing.T, cases []*conformtest.Case) { //nolint:thelper // It is no helper.
 			var requests []conformtest.Request
 			for _, c := range cases {
-				e, err := newEncoder(gotype.Of(c.Shape.Type), "", nil, newWriters(nil, nil))
+				e, err := newEncoder(gotype.Of(c.Shape.Type), "", nil, newWriters(nil, true))
 				c.Refusal = err
 				request := conformtest.Request{"do": "read_avro", "schema": `"null"`}
 				records := [][]byte{}

@@ -39,12 +39,12 @@ type writing struct {
 type writers struct {
 	records   map[writing]*recordWriter
 	calendars gotype.Calendars
-	// omit, if not nil, decides about a value for which the schema has no field. The value is left out unless it returns an error.
-	omit func(error) error
+	// partial allows to leave out the values for which the schema has no field.
+	partial bool
 }
 
-func newWriters(calendars gotype.Calendars, omit func(error) error) writers {
-	return writers{records: map[writing]*recordWriter{}, calendars: calendars, omit: omit}
+func newWriters(calendars gotype.Calendars, partial bool) writers {
+	return writers{records: map[writing]*recordWriter{}, calendars: calendars, partial: partial}
 }
 
 var errNil = errors.New("it is null, which its schema does not allow; add null to its type there")
@@ -113,7 +113,7 @@ func (c writers) dynamic(w writing) valueWriter {
 		encode, found := cached.(write)
 		if !found {
 			var err error
-			if encode, err = newWriters(c.calendars, c.omit).compile(writing{w.schema, gotype.Of(v.Elem().Type()), w.unit}); err != nil {
+			if encode, err = newWriters(c.calendars, c.partial).compile(writing{w.schema, gotype.Of(v.Elem().Type()), w.unit}); err != nil {
 				return nil, err
 			}
 			known.Store(v.Elem().Type(), encode)

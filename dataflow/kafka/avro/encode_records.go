@@ -73,8 +73,8 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 			}
 			steps = append(steps, writeStep{encode: encode})
 		}
-		if t.Kind == gotype.Map && c.omit != nil {
-			steps = append(steps, writeStep{encode: c.omittedKeys(w)})
+		if t.Kind == gotype.Map && !c.partial {
+			steps = append(steps, writeStep{encode: refuseOtherKeys(w)})
 		}
 		return steps, nil
 	}
@@ -86,15 +86,15 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 		return nil, err
 	}
 	steps = make([]writeStep, len(w.schema.fields))
-	var omitted []writeStep
+	var lacking error
 	for i := range fields {
 		f := &fields[i]
 		if at := w.schema.findOwn(f, fields); at >= 0 {
 			steps[at], err = c.fromStruct(t, f, &w.schema.fields[at])
 		} else if f.Hidden && f.InKey {
 			err = fmt.Errorf("the %v lacks it, but it is part of a key; add it there", w.schema)
-		} else if !f.Hidden && c.omit != nil {
-			omitted = append(omitted, writeStep{encode: c.omittedField(w, f)})
+		} else if !f.Hidden && !c.partial {
+			lacking = fmt.Errorf("the %v lacks the field %q of %v; %s", w.schema, f.Name, t.Go, omissionAdvice)
 		}
 		if err != nil {
 			return nil, f.Refuse(err)
@@ -103,24 +103,13 @@ func (c writers) steps(w writing) (steps []writeStep, err error) {
 	if at := slices.IndexFunc(steps, func(step writeStep) bool { return step.encode == nil }); at >= 0 {
 		return nil, fmt.Errorf("%v has no field for the schema's %[2]q; give one the tag `avro:%[2]q`", t.Go, w.schema.fields[at].name)
 	}
-	return slices.Concat(steps, omitted), nil
+	return steps, lacking
 }
 
 const omissionAdvice = "add it to the schema, or give the format the option avro.Partial"
 
-// omittedField writes nothing, and notices when a field that the schema lacks has a value.
-func (c writers) omittedField(w writing, f *gotype.Field) write {
-	err := fmt.Errorf("the %v lacks the field %q of %v; %s", w.schema, f.Name, w.from.Go, omissionAdvice)
-	return writeValue(w.from, func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
-		if value, found := f.Get(v); !found || value.IsZero() {
-			return dst, nil
-		}
-		return dst, c.omit(err)
-	})
-}
-
-// omittedKeys writes nothing, and notices when a map has a key that is no field of the schema.
-func (c writers) omittedKeys(w writing) write {
+// refuseOtherKeys writes nothing, and fails if a map has a key that is no field of the schema.
+func refuseOtherKeys(w writing) write {
 	known := map[string]bool{}
 	for i := range w.schema.fields {
 		known[w.schema.fields[i].name] = true
@@ -128,7 +117,7 @@ func (c writers) omittedKeys(w writing) write {
 	return writeValue(w.from, func(dst []byte, v reflect.Value, _ int) ([]byte, error) {
 		for key := range v.Seq() {
 			if !known[key.String()] {
-				return dst, c.omit(fmt.Errorf("the %v has no field for the key %.100q of a map; %s", w.schema, key.String(), omissionAdvice))
+				return dst, fmt.Errorf("the %v has no field for the key %.100q of a map; %s", w.schema, key.String(), omissionAdvice)
 			}
 		}
 		return dst, nil

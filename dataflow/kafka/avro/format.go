@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/kafka"
 	"github.com/gust-stream/gust/dataflow/kafka/internal/schemas"
@@ -31,7 +30,8 @@ type options struct {
 	text   string
 	schema *node
 	err    error
-	bare   bool
+	// prefixed is set by the option PrefixedBytes.
+	prefixed bool
 	// partial is set by the option Partial.
 	partial bool
 }
@@ -54,27 +54,16 @@ func Subject(name string) Option { return Option{func(o *options) { o.Subject = 
 // Registered makes a sink wait until its schema is in the subject, instead of adding it there.
 func Registered() Option { return Option{func(o *options) { o.LookUp = true }} }
 
-// BareBytes says that no record whose whole schema is "bytes" begins with its length. Confluent's serializers and gust leave the length out,
-// but gust 0.3.0 wrote it. Without this option, a record that seems to begin with its length is read as one of that release, or is rejected if
-// an earlier record of its partition had none.
-func BareBytes() Option { return Option{func(o *options) { o.bare = true }} }
+// BareBytes states the default, by which a record whose whole schema is "bytes" has no length before it, as Confluent's serializers write it.
+func BareBytes() Option { return Option{func(o *options) { o.prefixed = false }} }
 
-// Partial says that the [Schema] is meant to leave out some fields of the struct, or keys of a map. Without this option, a job reports a
-// problem when it leaves out a value, and a writer outside a job gets an error.
+// PrefixedBytes reads a topic into which gust 0.3.0 has written records whose whole schema is "bytes". Those begin with their length. It removes
+// the first bytes of every record that seems to, so leave it out once none of them are left to read.
+func PrefixedBytes() Option { return Option{func(o *options) { o.prefixed = true }} }
+
+// Partial says that the [Schema] is meant to leave out some fields of the struct, or keys of a map. Without this option, such a struct is
+// refused, and such a key is an error.
 func Partial() Option { return Option{func(o *options) { o.partial = true }} }
-
-func (o options) writers(sink schemas.Sink) writers {
-	if o.partial {
-		return newWriters(sink.Calendars, nil)
-	}
-	return newWriters(sink.Calendars, func(err error) error {
-		if sink.Warn == nil {
-			return ambient.ReportLoss(nil, err)
-		}
-		sink.Warn(err)
-		return nil
-	})
-}
 
 // Format returns the format of records of type T.
 //
@@ -93,14 +82,14 @@ func Format[T any](registry kafka.Registry, given ...Option) dataflow.Format[T] 
 		Type:     sr.TypeAvro, Err: o.err,
 		Readable: func() error { return checkReadable(t, o.schema) },
 		Writable: func() error {
-			_, err := newEncoder(t, o.text, o.schema, newWriters(nil, nil))
+			_, err := newEncoder(t, o.text, o.schema, newWriters(nil, o.partial))
 			return cmp.Or(err, t.CheckRecord())
 		},
 		Decoder: func(text string, referenced []string) (schemas.Decode[T], error) {
 			return decoder[T](text, referenced, o)
 		},
 		Encoder: func(subject string, registry schemas.Registrar, sink schemas.Sink) (int, func([]byte, *T) ([]byte, error), error) {
-			e, err := newEncoder(t, o.text, o.schema, o.writers(sink))
+			e, err := newEncoder(t, o.text, o.schema, newWriters(sink.Calendars, o.partial))
 			if err != nil {
 				return 0, nil, dataflow.Halt(err)
 			}
@@ -165,8 +154,8 @@ func checkReadable(t *gotype.Type, reader *node) (err error) {
 type recordReader struct {
 	schema *node
 	read   read
-	// bare is set by the option BareBytes.
-	bare bool
+	// prefixed is set by the option PrefixedBytes.
+	prefixed bool
 }
 
 func newRecordReader(t *gotype.Type, text string, referenced []string, reader *node) (r recordReader, err error) {
@@ -180,16 +169,13 @@ func newRecordReader(t *gotype.Type, text string, referenced []string, reader *n
 	return r, err
 }
 
-func (r recordReader) decode(data []byte, p unsafe.Pointer, m *schemas.Memory) (err error) {
-	kept := keptIn(m)
+func (r recordReader) decode(data []byte, p unsafe.Pointer, m *schemas.Memory) error {
 	if r.schema.kind == kindBytes {
-		if data, err = r.withLength(data, m); err != nil {
-			return err
-		}
+		data = r.withLength(data)
 	}
-	in := &kept.input
+	in := inputIn(m)
 	in.begin(data, &m.Texts)
-	err = r.read(in, p)
+	err := r.read(in, p)
 	if err == nil && len(in.data) > 0 {
 		err = errors.New("it is longer than its schema says")
 	}
@@ -197,46 +183,21 @@ func (r recordReader) decode(data []byte, p unsafe.Pointer, m *schemas.Memory) (
 	return err
 }
 
-// kept is the codec's part of a schemas.Memory.
-type kept struct {
-	input input
-	// bare says that a record of the schema bytes has come without its length.
-	bare bool
-	// shortened counts the records before that whose first bytes were taken for their length.
-	shortened int
-}
-
-func keptIn(m *schemas.Memory) *kept {
-	k, ok := m.Own.(*kept)
+func inputIn(m *schemas.Memory) *input {
+	in, ok := m.Own.(*input)
 	if !ok {
-		k = new(kept)
-		m.Own = k
+		in = new(input)
+		m.Own = in
 	}
-	return k
+	return in
 }
 
-var errAmbiguous = errors.New("it seems to begin with its length, as the bytes of earlier releases of gust do, but an earlier record of the " +
-	"partition does not; give the format the option avro.BareBytes once none of those are left to read")
-
-// withLength returns a record whose whole schema is bytes in Avro's encoding. Confluent's serializers leave out the length, and release
-// f870b8cf did not. Nothing else tells the two apart, so the length is taken for one unless the partition has shown otherwise. If it does so
-// afterwards, that is reported.
-func (r recordReader) withLength(data []byte, m *schemas.Memory) ([]byte, error) {
-	k := keptIn(m)
-	length, size := binary.Varint(data)
-	switch {
-	case r.bare, size <= 0, length != int64(len(data)-size):
-		if k.shortened > 0 && !k.bare && m.Report != nil {
-			m.Report(fmt.Errorf("the first bytes of %d records were taken for their length; that is wrong unless gust 0.3.0 has written them, "+
-				"and the format then needs the option avro.BareBytes", k.shortened))
-		}
-		k.bare = m.Ordered
-		return appendLength(nil, data), nil
-	case k.bare:
-		return nil, errAmbiguous
+// withLength returns a record whose whole schema is bytes in Avro's encoding. Confluent's serializers leave out the length.
+func (r recordReader) withLength(data []byte) []byte {
+	if length, size := binary.Varint(data); r.prefixed && size > 0 && length == int64(len(data)-size) {
+		return data
 	}
-	k.shortened++
-	return data, nil
+	return appendLength(nil, data)
 }
 
 func decoder[T any](text string, referenced []string, o options) (schemas.Decode[T], error) {
@@ -245,7 +206,7 @@ func decoder[T any](text string, referenced []string, o options) (schemas.Decode
 	if err != nil {
 		return nil, err
 	}
-	r.bare = o.bare
+	r.prefixed = o.prefixed
 	var flat flatRecord
 	if o.schema == nil || reflect.DeepEqual(o.schema, r.schema) {
 		flat = flatRecordOf(t, r.schema)

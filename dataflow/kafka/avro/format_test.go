@@ -183,7 +183,7 @@ func writeAs[T any](schema string, value T, calendars ...*gotype.Calendar) strin
 		own, _ = parseSchema(schema)
 	}
 	var data []byte
-	e, err := newEncoder(gotype.For[T](), schema, own, newWriters(calendars, nil))
+	e, err := newEncoder(gotype.For[T](), schema, own, newWriters(calendars, true))
 	if err == nil {
 		data, err = e.append(nil, gotype.Address(reflect.ValueOf(&value).Elem()))
 	}
@@ -223,29 +223,17 @@ func TestBytesWithAndWithoutTheirLength(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct {
-		bare, ordered bool
-		want          [4]string
-	}{
-		{false, true, [4]string{"old", "new", "", "error: avro.BareBytes"}},
-		{false, false, [4]string{"old", "new", "", "old"}},
-		{true, true, [4]string{"\x06old", "new", "", "\x06old"}},
-	} {
-		decode, err := decoder[string](`{"type":"bytes"}`, nil, options{bare: c.bare})
+	for prefixed, want := range map[bool][]string{false: {"\x06old", "new", "", "\x06old"}, true: {"old", "new", "", "old"}} {
+		decode, err := decoder[string](`{"type":"bytes"}`, nil, options{prefixed: prefixed})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var reports []error
-		m := &schemas.Memory{Ordered: c.ordered, Report: func(err error) { reports = append(reports, err) }}
 		for i, record := range [][]byte{old, []byte("new"), {}, old} {
 			var got string
-			if err := decode(record, &got, m); err != nil {
-				got = "error: " + err.Error()
+			if err := decode(record, &got, new(schemas.Memory)); err != nil {
+				t.Fatal(err)
 			}
-			expect(t, got, c.want[i])
-		}
-		if reported := strings.Contains(fmt.Sprint(reports), "of 1 records"); c.ordered && (reported == c.bare || len(reports) > 1) {
-			t.Errorf("with BareBytes %v, the reports are %v", c.bare, reports)
+			expect(t, got, want[i])
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (s *stamp) UnmarshalText(text []byte) error {
 
 func TestSchemasAndRecordsThatWereRightStayTheSame(t *testing.T) {
 	old := avro.MustSchemaFor[wide]()
-	e, err := newEncoder(gotype.For[wide](), "", nil, newWriters(nil, nil))
+	e, err := newEncoder(gotype.For[wide](), "", nil, newWriters(nil, true))
 	if err != nil || e.text != old.String() {
 		t.Fatalf("got %v and\n%+v, want\n%s", err, e, old)
 	}
@@ -203,7 +203,7 @@ func TestPairsThatTheLibraryCarries(t *testing.T) {
 				continue
 			}
 			var written []byte
-			e, err := newEncoder(gotype.Of(of), text, reader.schema, newWriters(nil, nil))
+			e, err := newEncoder(gotype.Of(of), text, reader.schema, newWriters(nil, true))
 			if err == nil {
 				written, err = e.append(nil, gotype.Address(want.Elem()))
 			}

@@ -17,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/gust-stream/gust/dataflow"
-	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/gotype"
 	"github.com/gust-stream/gust/dataflow/internal/slab"
 	"github.com/gust-stream/gust/internal/kafkaclient"
@@ -47,10 +46,6 @@ type Decode[T any] func(data []byte, value *T, m *Memory) error
 // Memory is what one goroutine keeps from record to record.
 type Memory struct {
 	Texts slab.Strings
-	// Ordered says that the records are those of one partition, in their order.
-	Ordered bool
-	// Report, if not nil, shows an error as a problem of the source.
-	Report func(error)
 	// Own belongs to the codec.
 	Own any
 }
@@ -58,8 +53,6 @@ type Memory struct {
 // Sink is what an encoder needs of the sink that uses it.
 type Sink struct {
 	Calendars gotype.Calendars
-	// Warn reports a problem. It is nil if the format is used outside a sink.
-	Warn func(error)
 }
 
 // Codec is the part of a format that depends on the kind of schema.
@@ -245,7 +238,7 @@ func (f *Format[T]) Decode(data []byte, value *T) error {
 
 // ForPartition returns a faster form of the format, for one goroutine at a time, which looks for schemas in the subject of a topic.
 func (f *Format[T]) ForPartition(topic string) dataflow.Format[T] {
-	return &partitionFormat[T]{Format: f, subject: cmp.Or(f.Subject, topic+"-value"), memory: Memory{Ordered: true}}
+	return &partitionFormat[T]{Format: f, subject: cmp.Or(f.Subject, topic+"-value")}
 }
 
 type partitionFormat[T any] struct {
@@ -254,8 +247,6 @@ type partitionFormat[T any] struct {
 	last    atomic.Pointer[entry[T]]
 	memory  Memory
 }
-
-func (f *partitionFormat[T]) ReportTo(report func(error)) { f.memory.Report = report }
 
 func (f *partitionFormat[T]) Ready(data []byte) (bool, error) {
 	return f.entryOf(data, f.subject, &f.last).ready()
@@ -313,7 +304,7 @@ func (f *Format[T]) ForTopic(ctx context.Context, topic string) (dataflow.Format
 	if err != nil {
 		return nil, err
 	}
-	sink := Sink{Calendars: gotype.CalendarsFrom(ctx), Warn: ambient.Warnings(ctx)}
+	sink := Sink{Calendars: gotype.CalendarsFrom(ctx)}
 	id, encode, err := f.Encoder(cmp.Or(f.Subject, topic+"-value"), newRegistrar(ctx, client, f.Type, !f.LookUp), sink)
 	if err != nil {
 		return nil, err
