@@ -48,8 +48,9 @@ func TestARepeatedHourHaltsTheJob(t *testing.T) {
 			t.Errorf("%s gave %v and %v", cell, got, err)
 		}
 		got, err = readDiscardingBad(t, CSV[row](path, TimeLayout("", berlin)), dataflow.AcceptDoubtful())
-		if err != nil || len(got) != 1 || got[0].Time.IsZero() || got[0].Shop != "north" {
-			t.Errorf("%s gave %v and %v with AcceptDoubtful", cell, got, err)
+		testbed.Must(t, err)
+		if text := fmt.Sprint(got); !strings.HasPrefix(text, "[{2026-10-25 "+cell[:8]) || !strings.HasSuffix(text, " north}]") {
+			t.Errorf("%s gave %s with AcceptDoubtful", cell, text)
 		}
 	}
 }

@@ -63,7 +63,8 @@ func (f *fileReader[T]) start(out output[T]) error {
 	}
 	path, verified, err := s.locate(f.version, f.saved)
 	if errors.Is(err, errReplaced) && s.watch == 0 { // No later listing would find the file that is there now.
-		path, err = f.path, f.checkReplacement()
+		path = f.path
+		err = f.checkReplacement()
 	}
 	if gone := errors.Is(err, errReplaced) || errors.Is(err, fs.ErrNotExist); gone && !begun && f.exact {
 		return f.abandon(out, err)

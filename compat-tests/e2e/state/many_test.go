@@ -19,7 +19,11 @@ import (
 func TestManySmallStates(t *testing.T) {
 	t.Setenv("GOGC", "10")
 	b := newServed(t, nil, false)
-	const first, states, most = 200, 10_000, 1400
+	const (
+		first  = 200
+		states = 10_000
+		most   = 1400
+	)
 	keepSmall(t, b, 0, first)
 	before := b.memory(t)
 	keepSmall(t, b, first, first+states)

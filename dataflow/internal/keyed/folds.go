@@ -66,7 +66,8 @@ func sum[N Number](accs []N, at []slot, values []N, _ []int64) {
 // checkedSum is sum for integers. It panics with an OverflowError instead of wrapping around.
 func checkedSum[N Number](accs []N, at []slot, values []N, _ []int64) {
 	for i, s := range at {
-		acc, value := &accs[s&^freshSlot], values[i]
+		acc := &accs[s&^freshSlot]
+		value := values[i]
 		next := *acc + value
 		if (next < *acc) != (value < 0) {
 			panic(OverflowError{row: i, sum: *acc, value: value})
