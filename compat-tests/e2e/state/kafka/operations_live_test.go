@@ -108,6 +108,9 @@ func TestFaultsLoseNothing(t *testing.T) {
 			t.Errorf("%d words of the phase %s are lost", found.Lost, phase)
 		}
 	}
+	// Without input, the update's command returns while Nimbus still waits for the first tuple.
+	testbed.Must(t, w.Write(w.ctx, "more"))
+	w.await("the update to be healthy", func() bool { return !strings.Contains(w.gust("history", w.Name), " starting ") })
 	w.submit("words.guarantee=NO_GUARANTEE", "words.released=yes")
 	w.awaitOutput("counts twice, because its processing guarantee is not AT_LEAST_ONCE", "explain", w.Name, "--no-fields")
 	w.awaitOutput("state-inexact", "topology", w.Name, "--json")
