@@ -49,7 +49,6 @@ func newMovedCount(t *testing.T, redisPort int) *movedCount {
 	return &movedCount{jar: jar, out: t.TempDir(), conf: []string{
 		"topology.classpath=" + redisJars(t), "topology.state.provider=org.apache.storm.redis.state.RedisKeyValueStateProvider",
 		fmt.Sprintf(`topology.state.provider.config={"jedisPoolConfig":{"host":"127.0.0.1","port":%d,"timeout":60000}}`, redisPort),
-		"topology.fall.back.on.java.serialization=true", // Without it, Storm 3.1 and later refuse a key of an unregistered class.
 	}}
 }
 
@@ -117,6 +116,7 @@ func (m *machines) leaveInventoryOfLostMachine(topology, component string, tasks
 }
 
 func TestFromStormWithRedisThroughRescaleToRestore(t *testing.T) {
+	testbed.UseStorm2(t) // Keys that are lists cannot be imported from Storm 3.1 and later.
 	gustcluster.Need(t, testbed.JVMBudget)
 	const override = "gust.state.provider.override: true"
 	port := redis(t)
