@@ -31,6 +31,7 @@ func TestProofsOnStockAndGust(t *testing.T) {
 			`topology.state.provider: "org.apache.storm.redis.state.RedisKeyValueStateProvider"`,
 			fmt.Sprintf(`topology.state.provider.config: '{"jedisPoolConfig": {"host": "127.0.0.1", "port": %d, "timeout": 60000}}'`, redis(t)),
 			fmt.Sprintf("topology.classpath: %q", redisJars(t)),
+			"topology.fall.back.on.java.serialization: true", // Storm 3.1 and later otherwise store only registered classes.
 			`topology.kryo.register: ["org.apache.storm.spout.CheckPointState$Action"]`)
 		b := boltsOn(t, stock)
 		b.submit(underFaults()...)
