@@ -13,6 +13,7 @@ import org.apache.storm.spout.CheckPointState;
 import org.apache.storm.state.DefaultStateSerializer;
 import org.apache.storm.state.Serializer;
 import org.apache.storm.utils.ConfigUtils;
+import org.apache.storm.utils.VersionInfo;
 
 /** Opens a state as a worker of whatever Storm release does, and prints what it had, what it then has, and how it encodes. */
 public final class Small {
@@ -43,8 +44,10 @@ public final class Small {
     private static void encodesAsStorm(Map<String, Object> conf) {
         Serializer<Object> ours = Encoding.of(conf, Contexts.of(conf, "count")).keys();
         Serializer<Object> storms = new DefaultStateSerializer<>(conf, Contexts.of(conf, "count"));
-        List<Object> all = new ArrayList<>(List.of(9, 9.0, true, Optional.of("x"), new TreeMap<>(Map.of(1, 2)),
-                new CheckPointState(1, CheckPointState.State.COMMITTED)));
+        List<Object> all = new ArrayList<>(List.of(9, 9.0, true));
+        if (VersionInfo.getVersion().startsWith("2.")) { // Storm 3.1 registers other classes, while stored states keep the encoding of Storm 2.
+            all.addAll(List.of(Optional.of("x"), new TreeMap<>(Map.of(1, 2)), new CheckPointState(1, CheckPointState.State.COMMITTED)));
+        }
         for (int n = 0; n < 70; n++) {
             String text = "x".repeat(n);
             all.addAll(List.of(text, text + (char) 0, text + (char) 0x7F, text + (char) 0x80, (char) 0x141 + text));
