@@ -22,7 +22,7 @@ type sale struct {
 const shopOnly = `{"type": "record", "name": "Sale", "fields": [{"name": "shop", "type": "string", "default": ""}]}`
 
 func TestAStructWithAFieldThatTheSchemaLacksIsRefused(t *testing.T) {
-	registry := kafka.Registry{URL: "http://registry.invalid"}
+	registry := kafka.Registry{URL: "http://127.0.0.1:1"}
 	refusal := fmt.Sprint(gotype.CheckWriting(Format[sale](registry, Schema(shopOnly))))
 	if !strings.Contains(refusal, `"coupon"`) || !strings.Contains(refusal, "avro.Partial") {
 		t.Errorf("the check gives %s", refusal)
