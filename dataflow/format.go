@@ -43,8 +43,8 @@ func JSON[T any](options ...JSONOption) Format[T] {
 // JSONOption configures the format [JSON].
 type JSONOption struct{ isPartial bool }
 
-// Partial lets [JSON] write a struct within an interface by the method MarshalJSON or MarshalText of an embedded field, such as a [time.Time],
-// although that leaves out its other fields. By default, such a value is an error.
+// Partial lets [JSON] leave out fields of a struct that an interface holds. For example, a struct that embeds a [time.Time] inherits its
+// method MarshalJSON, which writes only the time. By default, such a value is an error.
 func Partial() JSONOption { return JSONOption{isPartial: true} }
 
 // Bytes returns the format in which a record is its bytes.

@@ -23,7 +23,7 @@ import (
 type Form struct {
 	// WriteErr and ReadErr say why values of the type cannot be written or read exactly. Report them when the job is built.
 	WriteErr, ReadErr error
-	// Partial allows to write a value that would otherwise cause a LossError. Set it before the first use.
+	// Partial permits a value that would otherwise cause a LossError. Set it before the first use.
 	Partial bool
 
 	of *gotype.Type
@@ -88,7 +88,7 @@ func hasTrace(data []byte) bool {
 }
 
 // joiningFor returns the mirror that a value needs for the lenders in its interfaces, or nil. Their types could not be refused when the job
-// was built, so the first value that would lose a field is.
+// was built, so the first value that would lose a field causes an error.
 func (f *Form) joiningFor(v reflect.Value) (*mirror, error) {
 	if f.lenders == nil {
 		return nil, nil

@@ -39,7 +39,7 @@ type writing struct {
 type writers struct {
 	records   map[writing]*recordWriter
 	calendars gotype.Calendars
-	// partial allows to leave out the values for which the schema has no field.
+	// partial says that the values for which the schema has no field may be left out.
 	partial bool
 }
 
